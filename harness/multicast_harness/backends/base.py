@@ -53,6 +53,8 @@ class Options:
     captures: tuple[tuple[str, str], ...] = ()
     hold: bool = False
     keep: Keep | None = None
+    report_within_s: float = 0.1
+    """How long after something has happened a lab hands out its records, by its kernel's clock."""
 
 
 class Refusal(str):

@@ -3,23 +3,18 @@
 Real-time scheduling (sched(7), SCHED_RR) holds whatever else runs; where the kernel refuses it, the least
 nice value is taken, and an ordinary user gets neither. Only while a scenario runs: building is long work, and
 would make other labs late.
-
-A kernel in user mode computes, and has no moment to miss. But it and its programs wait for each other at each
-system call, and on a busy machine each such wait can be a turn of all others. So one of them goes before
-other programs, and after every lab.
 """
 
 from __future__ import annotations
 
-import fcntl
 import os
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
 _LEAST_NICE = -20
-_KERNEL, _LAB = 1, 2
-"""Priorities of SCHED_RR; the lowest is 1 (sched(7))."""
+_PRIORITY = 1
+"""The lowest of SCHED_RR (sched(7))."""
 
 
 @contextmanager
@@ -31,30 +26,12 @@ def ahead_of_others(programs: Iterable[int] = ()) -> Iterator[None]:
     processes = (os.getpid(), *programs)
     nice = os.getpriority(os.PRIO_PROCESS, 0)
     for process in processes:
-        _go_first(process, _LAB)
+        _go_first(process)
     try:
         yield
     finally:
         for process in processes:
             _go_as_before(process, nice)
-
-
-def kernel_ahead_of_others(process: int, kernel: Path) -> int | None:
-    """Have a kernel in user mode that has just begun go before other programs, with all that it will run.
-
-    Return what holds the right to do so, a descriptor; None if another process has it, or if this machine has
-    one processor only, which would be left to nobody else.
-    """
-    if (os.cpu_count() or 1) == 1:
-        return None
-    held = os.open(kernel, os.O_RDONLY | os.O_CLOEXEC)
-    try:
-        fcntl.flock(held, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except OSError:
-        os.close(held)
-        return None
-    _go_first(process, _KERNEL)
-    return held
 
 
 def may_go_first() -> bool:
@@ -68,10 +45,10 @@ def may_go_first() -> bool:
     return True
 
 
-def _go_first(process: int, priority: int) -> None:
+def _go_first(process: int) -> None:
     for thread in _threads(process):
         try:
-            os.sched_setscheduler(thread, os.SCHED_RR, os.sched_param(priority))
+            os.sched_setscheduler(thread, os.SCHED_RR, os.sched_param(_PRIORITY))
         except ProcessLookupError:
             continue
         except OSError:  # not allowed, or no share of real time for this control group

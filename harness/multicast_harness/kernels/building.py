@@ -16,10 +16,11 @@ from importlib.resources import files
 from pathlib import Path
 
 from multicast_harness.errors import HostError, LabError
-from multicast_harness.kernels import cache
+from multicast_harness.kernels import cache, faster, portable, repeatable
 from multicast_harness.kernels.cache import Kernel
 from multicast_harness.kernels.changes import change
 
+CHANGES = (*repeatable.CHANGES, *faster.CHANGES, *portable.CHANGES)
 SOURCES = Path("/usr/src")
 """Where Debian's packages linux-source-* put their archives."""
 _NEEDED = {"gcc": "gcc", "make": "make", "flex": "flex", "bison": "bison", "bc": "bc", "xz": "xz-utils"}
@@ -88,7 +89,7 @@ def build(source: Path | None, jobs: int, tell: Tell) -> Kernel:
     kept.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix=".building-", dir=kept) as made:
         tree = (_copied if wanted.is_dir() else _unpacked)(wanted, Path(made), tell)
-        change(tree)
+        change(tree, CHANGES)
         output = Path(made) / "output"
         output.mkdir()
         options = output / "options"

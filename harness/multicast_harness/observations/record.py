@@ -86,12 +86,13 @@ _DECODE = json.JSONDecoder().decode
 class Recorder:
     """Appends records to a new file. Raises HostError when the file cannot be made or written.
 
-    Writing costs a few microseconds; the file is touched when a tenth of a second has passed, when much has
+    Writing costs a few microseconds; the file is touched when ``flush_every_s`` has passed, when much has
     gathered, and on ``flush``.
     """
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, flush_every_s: float = FLUSH_EVERY_S) -> None:
         self._path = path
+        self._flush_every_s = flush_every_s
         self._lines: list[str] = []
         self._flushed_s = time.monotonic()
         try:
@@ -106,7 +107,7 @@ class Recorder:
         for name in form.names:
             line[name] = getattr(record, name)
         self._lines.append(_ENCODE(line))
-        if len(self._lines) >= _LINES_HELD or time.monotonic() - self._flushed_s >= FLUSH_EVERY_S:
+        if len(self._lines) >= _LINES_HELD or time.monotonic() - self._flushed_s >= self._flush_every_s:
             self.flush()
 
     def flush(self) -> None:

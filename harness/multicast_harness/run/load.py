@@ -81,9 +81,14 @@ def _ticks_of(process: int) -> int:
     return sum(int(field) for field in text.rpartition(")")[2].split()[11:15])
 
 
+def cores() -> int:
+    """Return how many cores this process may use."""
+    return len(os.sched_getaffinity(0))
+
+
 def places() -> int:
     """Return how many small labs may run at once on this machine."""
-    return LABS_PER_CORE * (os.cpu_count() or 1)
+    return LABS_PER_CORE * cores()
 
 
 def deliveries_a_second(plan: Plan) -> float:

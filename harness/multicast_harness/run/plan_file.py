@@ -87,7 +87,7 @@ def _encode(value: Any) -> Any:  # noqa: PLR0911  one a kind of value
             return {"is": "Path", "text": str(value)}
         case bytes():
             return {"is": "bytes", "text": value.hex()}
-        case _ if type(value).__name__ in _classes(*PLANNED_AS.values()):
+        case _ if type(value).__name__ in classes():
             encoded = {key: _encode(item) for key, item in to_keys(value).items()}
             return {"is": type(value).__name__, **encoded}
         case _:
@@ -106,15 +106,19 @@ def _decode(value: Any) -> Any:
         return _TEXT_TYPES[kind](value["text"])
     if kind == "frozenset":
         return frozenset(_decode(item) for item in value["items"])
-    found = _classes(*PLANNED_AS.values())[_FORMER_NAMES.get(kind, kind)]
+    found = classes()[_FORMER_NAMES.get(kind, kind)]
     if issubclass(found, Enum):
         return found(value["value"])
     return found(**from_keys(found, {key: _decode(item) for key, item in value.items() if key != "is"}))
 
 
+def classes() -> dict[str, type]:
+    """Return every dataclass and enum that a Plan can hold, by name. The first call takes some 20 ms."""
+    return _classes(*PLANNED_AS.values())
+
+
 @cache
 def _classes(*tools: type[PlanTool]) -> dict[str, type]:
-    """Return every dataclass and enum that a Plan with these tools can hold, by name."""
     found: dict[str, type] = {}
     waiting: list[type] = [Plan, *tools]
     while waiting:

@@ -184,11 +184,18 @@ class Pool:
             return True
         if job.alone or any(running.job.alone for running in self._running.values()):
             return False
+        if job.computes and all(running.job.computes for running in self._running.values()):
+            return self._has_free_kernel()
         taken = sum(running.job.weight for running in self._running.values())
         if taken + job.weight > self._places:
             return False
         share = self._load.share()
         return share is not None and share < load.BUSY_SHARE
+
+    def _has_free_kernel(self) -> bool:
+        """There is one for each core, and no load makes it late. A run that is judged has given its back."""
+        in_kernels = sum(running.phase != JUDGE_PHASE for running in self._running.values())
+        return in_kernels < load.cores() and len(self._running) < min(self._places, 2 * load.cores())
 
     def _labs(self) -> list[int]:
         return [running.worker.pid for running in self._running.values()]

@@ -9,14 +9,15 @@ from __future__ import annotations
 
 import shutil
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from importlib import import_module
 from pathlib import Path
 
 from multicast_harness.backends.base import Backend, Options
 from multicast_harness.errors import HarnessError, HostError, unwritten
-from multicast_harness.observations.record import Recorder, read
+from multicast_harness.observations.model import Record
+from multicast_harness.observations.record import Recorder
 from multicast_harness.plan.model import Plan
 from multicast_harness.run import backends, plan_file
 from multicast_harness.run.backends import MODEL, create
@@ -29,6 +30,8 @@ from multicast_harness.run.watch import Watch
 
 JUDGE_PHASE = "judge"
 """The lab is gone, and what it saw is judged and compared: work for a processor, not for a clock."""
+
+_Run = tuple[Outcome, Sequence[Record]]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -71,20 +74,28 @@ def preload(request: RunRequest) -> None:
     """Import what a run needs, so that processes forked from this one have it already."""
     backends.preload(request.backend)
     import_module("multicast_harness.explanation.walk")
+    plan_file.classes()
     if request.compare:
         backends.preload(request.compare)
         import_module("multicast_harness.run.redrawn")
+        if request.plan.tools:
+            import_module("multicast_harness.backends.model.probes")
 
 
 def run_plan(request: RunRequest, listen: Listen = ignore, key: str = "") -> Outcome:
     """Run a plan here and now. Errors of the run are in the outcome; KeyboardInterrupt becomes one too."""
+    return _run_plan(request, listen, key)[0]
+
+
+def _run_plan(request: RunRequest, listen: Listen, key: str) -> _Run:
     backend = create(request.backend)
     try:
         folder = admit(request, backend, backend.check_host)
     except HarnessError as error:
-        return Outcome(plan=request.plan, backend=request.backend, virtual=backend.virtual, error=error)
+        return Outcome(plan=request.plan, backend=request.backend, virtual=backend.virtual, error=error), ()
     try:
-        return carry_out(request, backend, folder, listen, key)
+        outcome, records = _carry_out(request, backend, folder, listen, key)
+        return _compared(request, outcome, records), records
     finally:
         folder.release()
 
@@ -108,23 +119,25 @@ def carry_out(
 
     The folder is complete when this returns, whatever happened.
     """
-    outcome = _carry_out(request, backend, folder, listen, key)
+    return _compared(request, *_carry_out(request, backend, folder, listen, key))
+
+
+def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) -> Outcome:
     if not request.compare or outcome.status is None:
         return outcome
-    other = run_plan(replace(request, backend=request.compare, captures=(), compare=""))
+    other, others = _run_plan(replace(request, backend=request.compare, captures=(), compare=""), ignore, "")
     comparison = None
-    if outcome.folder and other.folder and outcome.status and other.status:
+    if other.status is not None:
         from multicast_harness.run.redrawn import compare_by_draws  # noqa: PLC0415  most runs are compared with nothing
 
-        records = read(outcome.folder), read(other.folder)
         leads = request.compare_leads
-        comparison = compare_by_draws(request.plan, *records, request.compare, model_leads=leads)
+        comparison = compare_by_draws(request.plan, records, others, request.compare, model_leads=leads)
     if request.compare_leads:
         outcome, other = other, outcome
     return replace(outcome, other=other, comparison=comparison)
 
 
-def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen: Listen, key: str) -> Outcome:
+def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen: Listen, key: str) -> _Run:
     began_s = time.monotonic()
     plan = request.plan
     options = Options(folder=folder.path, captures=request.captures, hold=request.hold or request.hold_failed)
@@ -135,7 +148,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
                 plan,
                 backend,
                 keeper,
-                lambda: read(folder.path),
+                lambda: keeper.records,
                 listen=listen,
                 key=key,
                 folder=folder.path,
@@ -150,9 +163,9 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
     except HostError as full:
         return Outcome(
             plan=plan, backend=backend.name, virtual=backend.virtual, folder=folder.path, error=full
-        )
+        ), ()
     listen(Entered(key=key, phase=JUDGE_PHASE, real_s=time.monotonic() - began_s))
-    return watch.outcome(error)
+    return watch.outcome(error), keeper.records
 
 
 def _keep_what_runs(plan: Plan, folder: RunFolder) -> None:

@@ -20,6 +20,8 @@ class Transcripts:
     """Keeps records by a recorder, and lines of tools in files of a folder as well."""
 
     def __init__(self, recorder: Recorder, folder: Path, plan: Plan) -> None:
+        self.records: list[Record] = []
+        """All so far, so that nobody has to read the file back to judge them."""
         self._recorder = recorder
         self._folder = folder
         self._names = {tool.number: tool.name for tool in plan.tools}
@@ -40,6 +42,7 @@ class Transcripts:
     def write(self, record: Record) -> None:
         """Keep one record. Raises HostError when a file cannot be written."""
         self._recorder.write(record)
+        self.records.append(record)
         if isinstance(record, ToolSaid):
             try:
                 self._file(record).write(f"{record.text}\n")

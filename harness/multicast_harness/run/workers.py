@@ -39,6 +39,8 @@ _HEADER = struct.Struct("!I")
 _CRASHED = 70
 """EX_SOFTWARE of sysexits.h: the child ended by a mistake of ours; its traceback is in the lab's log."""
 _READ_SIZE = 1 << 16
+_RARELY = 1000
+"""A full collection of garbage walks all records so far, which would make a lab late. Python's own is 10."""
 
 
 class _Pickler(pickle.Pickler):
@@ -228,6 +230,7 @@ def _child(
     code = _CRASHED
     try:
         gc.freeze()  # what the parent left is not ours to finalise
+        gc.set_threshold(*gc.get_threshold()[:2], _RARELY)
         die_with_parent(parent)
         os.setpgid(0, 0)
         _redirect(log)

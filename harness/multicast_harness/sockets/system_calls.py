@@ -48,10 +48,10 @@ def detach_mount(target: str) -> None:
 
 def nameless_folder() -> int:
     """Return a descriptor of an empty folder in memory, which has no place anywhere (Linux 5.2)."""
-    context = _descriptor(_libc.syscall(_SYS_FSOPEN, b"tmpfs", _CLOEXEC))
+    context = _number(_libc.syscall(_SYS_FSOPEN, b"tmpfs", _CLOEXEC))
     try:
         _check(_libc.syscall(_SYS_FSCONFIG, context, _FSCONFIG_CMD_CREATE, None, None, 0))
-        return _descriptor(_libc.syscall(_SYS_FSMOUNT, context, _CLOEXEC, 0))
+        return _number(_libc.syscall(_SYS_FSMOUNT, context, _CLOEXEC, 0))
     finally:
         os.close(context)
 
@@ -69,11 +69,16 @@ def end_with_parent(number: int) -> None:
     _check(_libc.prctl(ctypes.c_int(_PR_SET_PDEATHSIG), ctypes.c_ulong(number)))
 
 
+def current_processor() -> int:
+    """Return the number of the processor on which the thread runs (sched_getcpu(3))."""
+    return _number(_libc.sched_getcpu())
+
+
 def _text(value: str | None) -> bytes | None:
     return None if value is None else os.fsencode(value)
 
 
-def _descriptor(result: int) -> int:
+def _number(result: int) -> int:
     _check(result if result < 0 else 0)
     return result
 

@@ -11,7 +11,7 @@ def to_microseconds(seconds: float) -> float:
 
     What lies in the middle then goes the same way whenever the lab began.
     """
-    return round(round(seconds, 9), 6)
+    return (round(seconds * 1e9) + 500) // 1000 / 1e6
 
 
 @dataclass(slots=True, kw_only=True)

@@ -36,8 +36,6 @@ from multicast_harness.sockets.loop import Loop
 _QUIET_S = 0.002
 _ARRIVAL_LIMIT_S = 2.0
 """How long a frame is waited for that a cable holds when the scenario is over; then it is lost."""
-_FLUSH_WITHIN_S = 0.1
-"""How long after something has happened its records are handed out."""
 _OCTETS_AT_ONCE = 1 << 16
 _SETTLE_LIMIT_S = 10.0
 _SETTLES_IN_S = 0.03
@@ -198,7 +196,7 @@ class Lab:
 
     def _flush_again(self) -> None:
         self._flush()
-        self._loop.call_after_next(_FLUSH_WITHIN_S, self._flush_again)
+        self._loop.call_after_next(self._options.report_within_s, self._flush_again)
 
     def _flush(self) -> None:
         self._traffic.flush()

@@ -35,7 +35,7 @@ from multicast_harness.wire.membership import Address
 TURN_S = 0.01
 """How often the daemon's clock is put forward and its tables are read, in this machine's seconds."""
 LOOKS_EVERY_S = 0.1
-"""How often they are read at speed 1, where its clock is right by itself."""
+"""How often they are read at most at speed 1, where its clock is right by itself."""
 DEFAULT_TABLE_SIZE = 2048
 _ROUTERS = "querier"
 """What mdb/show writes in place of a group for a port that leads to a router."""
@@ -109,6 +109,8 @@ class OpenVSwitch:
         self._asked: dict[int, tuple[str, float]] = {}
         """What the daemon has not answered yet, and since when it has been asked."""
         self._turned_s = 0.0
+        self._same_until_s = 0.0
+        """At speed 1: left alone, the tables change only at whole seconds of the monotonic clock."""
         self._closed = False
         self._namespace = namespace
         self._missed = 0
@@ -157,7 +159,9 @@ class OpenVSwitch:
         self._look()
 
     def port_changed(self, port: str, *, up: bool) -> None:
-        """Nothing to do: the daemon has seen it itself."""
+        """The daemon sees it itself; the next turn asks what has become of its tables."""
+        del port, up
+        self._same_until_s = 0.0
 
     def topology_changed(self) -> None:
         """Nothing to do: the spanning tree of the scenario is not the daemon's own."""
@@ -208,11 +212,14 @@ class OpenVSwitch:
             if ahead_ms > 0:
                 self._ask("time/warp", str(ahead_ms))
                 self._turned_s += ahead_ms / 1000 / (self._clock.speed - 1)
-            self._look()
+            if self._clock.speed != 1 or now >= self._same_until_s:
+                self._look()
+                self._same_until_s = int(now) + 1
         self._loop.call_at(now + (LOOKS_EVERY_S if self._clock.speed == 1 else TURN_S), self._turn)
 
     def _look(self) -> None:
         """Ask for the tables, of which there are none while snooping is off."""
+        self._same_until_s = 0.0  # the daemon may answer before it has taken what this is asked for
         if self._behaviour.snooping:
             self._ask("mdb/show", BRIDGE)
 

@@ -150,7 +150,7 @@ def open_tap(version: int, interface: str) -> socket.socket:
     return sock
 
 
-def payload_at(packet: bytearray, version: int) -> int:
+def payload_at(packet: bytes, version: int) -> int:
     """Where the payload of a tap's datagram begins."""
     if version == 4:
         return (packet[0] & 0x0F) * 4 + _UDP_HEADER

@@ -18,6 +18,7 @@ from ipaddress import IPv4Address
 from typing import Protocol
 
 from multicast_harness.backends.base import Emit
+from multicast_harness.backends.netns.batches import BatchReader
 from multicast_harness.backends.netns.clock import Clock, to_microseconds
 from multicast_harness.backends.netns.cures import cure_of
 from multicast_harness.backends.netns.sockets import (
@@ -46,6 +47,8 @@ from multicast_harness.wire.membership import Address
 
 _SO_MEMINFO = 55
 _SENDS_BETWEEN_READS = 8
+_READ_BYTES = 128
+"""Of each datagram: more than the headers of IP, UDP and a probe."""
 
 Enter = Callable[[str], AbstractContextManager[None]]
 """Enters a host's network namespace."""
@@ -126,7 +129,7 @@ class Traffic:
         self._addresses: dict[tuple[int, str], tuple[Target, ...]] = {}
         self._source_port = EPHEMERAL_PORT if choose_cables(plan.impaired_ever) else 0
         """The model's, where a bond chooses a cable by it."""
-        self._buffer = bytearray(65536)
+        self._reader = BatchReader(_READ_BYTES)
         self.delivered = 0
 
     # --- sockets ------------------------------------------------------------------------------------------
@@ -304,19 +307,12 @@ class Traffic:
     # --- receiving ----------------------------------------------------------------------------------------
 
     def _read_socket(self, sock: socket.socket, host: str, own: frozenset[int]) -> None:
-        receive, buffer, parse = sock.recv_into, self._buffer, probe.HEADER.unpack_from
-        arrivals = self._arrivals
+        parse, arrivals = probe.HEADER.unpack_from, self._arrivals
         at_s = self._clock.now()
-        while True:
-            try:
-                size = receive(buffer)
-            except BlockingIOError:
-                return
-            except OSError:  # an ICMP error that an earlier unicast send earned
+        for payload in self._reader.read(sock):
+            if len(payload) < probe.MINIMUM_SIZE:
                 continue
-            if size < probe.MINIMUM_SIZE:
-                continue
-            magic, stream, sender, sequence = parse(buffer)
+            magic, stream, sender, sequence = parse(payload)
             if magic != probe.MAGIC or (own and stream not in own):
                 continue
             self.delivered += 1
@@ -326,19 +322,13 @@ class Traffic:
             arrival.hosts.append(host)
 
     def _read_tap(self, sock: socket.socket, host: str, version: int) -> None:
-        buffer, joined = self._buffer, self._joined[host]
+        joined = self._joined[host]
         at_s = self._clock.now()
-        while True:
-            try:
-                size = sock.recv_into(buffer)
-            except BlockingIOError:
-                return
-            except OSError:  # told once when the interface goes down
+        for packet in self._reader.read(sock):
+            start = payload_at(packet, version)
+            if len(packet) < start + probe.MINIMUM_SIZE:
                 continue
-            start = payload_at(buffer, version)
-            if size < start + probe.MINIMUM_SIZE:
-                continue
-            magic, stream, sender, sequence = probe.HEADER.unpack_from(buffer, start)
+            magic, stream, sender, sequence = probe.HEADER.unpack_from(packet, start)
             if magic != probe.MAGIC or stream in joined:
                 continue
             arrival = self._arrivals.setdefault((stream, sender, sequence), _Arrival(at_s))

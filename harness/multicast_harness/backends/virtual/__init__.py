@@ -64,7 +64,7 @@ class VirtualBackend:
 
         kernel = self._found()
         started = _machines.setdefault(kernel, [])
-        if len(started) < (os.cpu_count() or 1):
+        if len(started) < len(os.sched_getaffinity(0)):
             started.append(Machine(kernel))
 
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:

@@ -18,16 +18,24 @@ from importlib import import_module
 from itertools import count
 from pathlib import Path
 
-from multicast_harness.backends.base import Options
 from multicast_harness.backends.netns import NetnsBackend
 from multicast_harness.backends.virtual.job import Job, mistake
 from multicast_harness.errors import HarnessError, LabError
+from multicast_harness.observations.model import Impaired, Record
 from multicast_harness.observations.record import Recorder
-from multicast_harness.plan.model import Plan
-from multicast_harness.sockets.system_calls import CLONE_NEWNS, CLONE_NEWPID, mount, sleep_until, unshare
+from multicast_harness.sockets.system_calls import (
+    CLONE_NEWNS,
+    CLONE_NEWPID,
+    mount,
+    setns,
+    sleep_until,
+    unshare,
+)
 
 _LOOK_EVERY_S = 1.0
 """Of virtual time, which costs a moment where nothing else happens."""
+_REPORT_WITHIN_S = 10.0
+"""Records are handed out as often as by a lab at speed 100: each time costs a system call a socket."""
 _TICK_NS = 10_000_000
 _BEGIN_EVERY_NS = 25 * 8**5 * _TICK_NS
 """Labs begin at multiples of this. The kernel rounds timers of up to six hours to powers of eight of its
@@ -47,54 +55,79 @@ def serve(machine: Path) -> None:
     mount("sysfs", "/sys", "sysfs")
     mount("tmpfs", "/dev/shm", "tmpfs")  # noqa: S108  a mount of this kernel's own
     import_module("multicast_harness.backends.netns.lab")  # reads /proc; no lab has to import it then
+    import_module("multicast_harness.backends.netns.userns")
     gc.freeze()
+    own = os.open("/proc/self/ns/pid", os.O_RDONLY | os.O_CLOEXEC)
     for number in count(1):
         job = Job.of(machine, number)
         while not job.is_wanted():
             time.sleep(_LOOK_EVERY_S)
+        unshare(CLONE_NEWPID)  # its processes have the same numbers each time, and end with the first
         running = os.fork()
         if running == 0:
             try:
-                _prepare(job)
-            except BaseException:  # noqa: BLE001  whoever waits for the job has to know
-                job.end(mistake())
-            os._exit(0)
-        _wait(running, Job.of(machine, number + 1))
+                job.end(_run(job))
+            finally:
+                os._exit(0)
+        setns(own, CLONE_NEWPID)
+        if killer := _wait(running, Job.of(machine, number + 1)):
+            job.end(LabError(f"the lab was ended by signal {killer}; it may have needed more memory"))
 
 
-def _wait(running: int, following: Job) -> None:
-    """Wait until a job has ended, or nobody wants it any more."""
-    while not os.waitpid(running, os.WNOHANG)[0]:
+def _wait(running: int, following: Job) -> int:
+    """Wait until a job has ended, or nobody wants it any more. Return the signal that ended it unasked."""
+    while True:
         sleep_until(_next_beginning() + _BEGIN_EVERY_NS // 2)
+        ended, status = os.waitpid(running, os.WNOHANG)
+        if ended:
+            return os.WTERMSIG(status)
         if following.is_wanted():
-            os.killpg(running, signal.SIGKILL)
+            os.kill(running, signal.SIGKILL)
             os.waitpid(running, 0)
-            return
+            return 0
 
 
-def _prepare(job: Job) -> None:
-    """Run a job as the only one that this kernel ever had, so that it comes out the same again."""
-    os.setpgid(0, 0)
-    plan, options = job.read()
-    unshare(CLONE_NEWPID | CLONE_NEWNS)
+def _run(job: Job) -> HarnessError | None:
+    """Run a job's lab, and return the error that broke it."""
+    try:
+        plan, options = job.read()
+        _begin_afresh(plan.seed)
+        with Recorder(job.records, _REPORT_WITHIN_S) as recorder:
+            NetnsBackend().run(
+                replace(plan, speed=1.0),
+                replace(options, report_within_s=_REPORT_WITHIN_S),
+                lambda record: recorder.write(_dated_back(record)),
+            )
+    except HarnessError as broken:
+        return broken
+    except BaseException:  # noqa: BLE001  nobody is above this process who could tell
+        return mistake()
+    return None
+
+
+def _dated_back(record: Record) -> Record:
+    """Give a loss the earliest moment at which it can have happened: verdicts expect it to be told sooner."""
+    if isinstance(record, Impaired):
+        return replace(record, at_s=max(0.0, round(record.at_s - _REPORT_WITHIN_S, 6)))
+    return record
+
+
+def _begin_afresh(seed: int) -> None:
+    """Make this process the only lab that its kernel ever had, so that it comes out the same again."""
+    unshare(CLONE_NEWNS)
+    mount("proc", "/proc", "proc")
+    # Among ordinary processes, the kernel's own threads too, who runs next depends on who ran before.
+    os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
     beginning = _next_beginning()
     sleep_until(beginning - _WOKEN_WITHIN_NS)
     while time.monotonic_ns() < beginning:  # each look takes the same time
         pass
     time.clock_settime(time.CLOCK_REALTIME, _DATE_S)
     if _SEED.exists():  # another kernel than ours has its own chance
-        _SEED.write_text(str(plan.seed), encoding="ascii")
+        _SEED.write_text(str(seed), encoding="ascii")
         with Path("/dev/urandom").open("rb") as random:
             fcntl.ioctl(random, _RNDRESEEDCRNG)
-    first = os.fork()
-    if first == 0:
-        mount("proc", "/proc", "proc")
-        _turn_clock_back(beginning - _BEGIN_EVERY_NS)
-        _run(job, plan, options)
-        os._exit(0)
-    _, status = os.waitpid(first, 0)
-    if status:
-        job.end(LabError(f"the lab was ended by signal {status & 0x7F}; it may have needed more memory"))
+    _turn_clock_back(beginning - _BEGIN_EVERY_NS)
 
 
 def _next_beginning() -> int:
@@ -108,18 +141,6 @@ def _turn_clock_back(by_ns: int) -> None:
     changed = {"monotonic_ns": lambda: look() - by_ns, "monotonic": lambda: (look() - by_ns) / 1e9}
     for name, function in changed.items():
         setattr(time, name, function)
-
-
-def _run(job: Job, plan: Plan, options: Options) -> None:
-    error: HarnessError | None = None
-    try:
-        with Recorder(job.records) as recorder:
-            NetnsBackend().run(replace(plan, speed=1.0), options, recorder.write)
-    except HarnessError as broken:
-        error = broken
-    except BaseException:  # noqa: BLE001  nobody is above this process who could tell
-        error = mistake()
-    job.end(error)
 
 
 if __name__ == "__main__":

@@ -23,15 +23,15 @@ from pathlib import Path
 
 import multicast_harness
 from multicast_harness.backends.base import Emit, Options
-from multicast_harness.backends.priority import kernel_ahead_of_others
 from multicast_harness.backends.virtual import memory
 from multicast_harness.backends.virtual.job import Job
+from multicast_harness.backends.virtual.processor import on_one_processor
 from multicast_harness.errors import HostError, LabError
 from multicast_harness.observations.record import Reader
 from multicast_harness.plan.model import Plan
 from multicast_harness.sockets.ending_signals import signals_held
 
-_LOOK_EVERY_S = 0.02
+_LOOK_EVERY_S = 0.01
 _GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
 """What is left to do when this process is gone: then the pipe that it reads from ends."""
 _GUARDED = 'read _ && exec "$@" </dev/null'
@@ -74,7 +74,6 @@ class Machine:
                 pass_fds=() if line is None else (line,),
             )
         _tell(self._guard, f"{self._process.pid}\n")
-        self._ahead = None if line is not None else kernel_ahead_of_others(self._process.pid, kernel)
         _tell(self._process, "\n")
         if line is None:
             self._signal(signal.SIGSTOP)
@@ -84,9 +83,6 @@ class Machine:
         atexit.unregister(self.close)
         self._guard.communicate(b"\n")
         self._process.wait()
-        if self._ahead is not None:
-            os.close(self._ahead)
-            self._ahead = None
 
     @contextmanager
     def taken(self) -> Iterator[bool]:
@@ -98,9 +94,10 @@ class Machine:
             except BlockingIOError:
                 yield False
                 return
-            self._signal(signal.SIGCONT)
             try:
-                yield True
+                with on_one_processor(self._process.pid):
+                    self._signal(signal.SIGCONT)
+                    yield True
             finally:
                 self._signal(signal.SIGSTOP)
         finally:
@@ -180,6 +177,7 @@ def command(kernel: Path, folder: Path, line: int | None = None) -> tuple[str, .
         *(f"mem={memory.MEMORY_MB}M", "root=/dev/root", "rootfstype=hostfs", "hostfs=/", "rw"),
         *(("time-travel=inf-cpu",) if line is None else ("ssl=null", f"ssl0=fd:{line}")),
         "random.trust_cpu=on",  # else it takes a second to gather randomness of its own
+        "nf_conntrack.hashsize=512",  # the whole table is swept again and again, also between labs
         *("norandmaps", "quiet", "panic=-1", "con=null", "con0=null,fd:1"),
         *(f"init={sys.executable}", f"PYTHONPATH={package}", f"PATH={os.environ.get('PATH', os.defpath)}"),
         *("PYTHONDONTWRITEBYTECODE=1", "PYTHONHASHSEED=0"),

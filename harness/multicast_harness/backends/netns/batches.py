@@ -1,0 +1,76 @@
+"""Reads the beginnings of all datagrams that wait at a socket with one system call (recvmmsg(2)).
+
+Python reads them one by one, and needs a further call to learn that none is left.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import errno
+import socket
+
+AT_ONCE = 256
+_libc = ctypes.CDLL(None, use_errno=True)
+
+
+class _Part(ctypes.Structure):
+    """struct iovec"""
+
+    _fields_ = (("base", ctypes.c_void_p), ("length", ctypes.c_size_t))
+
+
+class _Header(ctypes.Structure):
+    """struct msghdr"""
+
+    _fields_ = (
+        ("name", ctypes.c_void_p),
+        ("name_length", ctypes.c_uint32),
+        ("parts", ctypes.c_void_p),
+        ("part_count", ctypes.c_size_t),
+        ("control", ctypes.c_void_p),
+        ("control_length", ctypes.c_size_t),
+        ("flags", ctypes.c_int),
+    )
+
+
+class _Message(ctypes.Structure):
+    """struct mmsghdr"""
+
+    _fields_ = (("header", _Header), ("length", ctypes.c_uint))
+
+
+class BatchReader:
+    """Reads the first ``size`` bytes of each datagram. One reader serves any number of sockets."""
+
+    def __init__(self, size: int) -> None:
+        self._size = size
+        self._buffer = ctypes.create_string_buffer(size * AT_ONCE)
+        self._parts = (_Part * AT_ONCE)()
+        self._messages = (_Message * AT_ONCE)()
+        for number, (part, message) in enumerate(zip(self._parts, self._messages, strict=True)):
+            part.base, part.length = ctypes.addressof(self._buffer) + number * size, size
+            message.header.parts, message.header.part_count = ctypes.addressof(part), 1
+        self._bytes = memoryview(self._buffer).cast("B")
+        words = memoryview(self._messages).cast("B").cast("I")
+        first, apart = _Message.length.offset, ctypes.sizeof(_Message)
+        self._lengths = words[first // words.itemsize :: apart // words.itemsize]
+
+    def read(self, sock: socket.socket) -> list[bytes]:
+        """Return what waits at a socket that does not block.
+
+        An error that waits there is passed over: ICMP for what it has sent, or its interface went down.
+        """
+        found: list[bytes] = []
+        size, failed = self._size, False
+        while True:
+            count = _libc.recvmmsg(sock.fileno(), self._messages, AT_ONCE, 0, None)
+            if count < 0:
+                if failed or ctypes.get_errno() == errno.EAGAIN:
+                    return found
+                failed = True
+                continue
+            data = self._bytes[: count * size].tobytes()
+            places = zip(range(0, len(data), size), self._lengths, strict=False)
+            found += [data[start : start + length] for start, length in places]
+            if count < AT_ONCE:
+                return found

@@ -1,0 +1,110 @@
+"""Changes to a kernel's source, so that two runs of a scenario are the same and none waits for ever."""
+
+from multicast_harness.kernels.changes import Change
+
+LOOK_NS = 200
+"""How long it takes a program to look at the clock."""
+
+CHANGES = (
+    # All random numbers come from keys that this function makes: from a seed, and a number for each key.
+    Change(
+        file="drivers/char/random.c",
+        old=r"^static void extract_entropy\(void \*buf, size_t len\)\n\{",
+        new=r"""static unsigned long long seed;
+module_param(seed, ullong, 0644);
+
+static void extract_entropy(void *buf, size_t len)
+{
+	memset(buf, 0, len);
+	memcpy(buf, &seed, min(len, sizeof(seed)));
+	seed++;
+}
+
+static void __maybe_unused extract_real_entropy(void *buf, size_t len)
+{""",
+    ),
+    # A new key is made when a program asks for it (RNDRESEEDCRNG), and not after some time.
+    Change(
+        file="drivers/char/random.c",
+        old=r"^static unsigned int crng_reseed_interval\(void\)\n\{",
+        new=r"""static unsigned int crng_reseed_interval(void)
+{
+	return INT_MAX;
+}
+
+static unsigned int __maybe_unused crng_real_reseed_interval(void)
+{""",
+    ),
+    # What all labs of a kernel share draws no random numbers: when it does depends on the labs before.
+    Change(file="lib/rhashtable.c", old=r"tbl->hash_rnd = get_random_u32\(\);", new="tbl->hash_rnd = 1;"),
+    Change(file="net/core/neighbour.c", old=r"\*x = get_random_u32\(\) \| 1;", new="*x = 1;"),
+    Change(
+        file="net/core/neighbour.c",
+        old=r"return base \? \w+\(base\) \+ \(base >> 1\) : 0;",
+        new="return base;",
+    ),
+    # The clock counts single nanoseconds. Of larger steps a part is left over at each tick, and made up for
+    # by a faster clock at a moment that depends on the labs before.
+    Change(
+        file="arch/um/include/linux/time-internal.h",
+        old=r"^#define TIMER_MULTIPLIER 256$",
+        new="#define TIMER_MULTIPLIER 1",
+    ),
+    # Time passes while a program looks at the clock, or who waits for it like that would wait for ever. None
+    # passes when the kernel itself looks, which it does for what is left of the labs before, too.
+    Change(
+        file="arch/um/kernel/time.c",
+        old=r"time_travel_update_time_rel\(TIMER_MULTIPLIER\);",
+        new="(void)0;",
+    ),
+    Change(
+        file="kernel/time/posix-timers.c",
+        old=r"^#include <linux/posix-timers.h>$",
+        new="#include <linux/posix-timers.h>\n#include <linux/delay.h>",
+    ),
+    Change(
+        file="kernel/time/posix-timers.c",
+        old=r"^SYSCALL_DEFINE2\(clock_gettime, (?:.*\n)*?\tint error;$",
+        new=rf"\g<0>\n\n\tndelay({LOOK_NS});",
+    ),
+    # Keys that the kernel draws when it first needs them would be missing in the numbers of the first lab.
+    Change(
+        file="include/linux/once.h",
+        old=r"DO_ONCE\(get_random_bytes, \(buf\), \(nbytes\)\)",
+        new="DO_ONCE(memset, (buf), 1, (nbytes))",
+    ),
+    # A program that polls without sleeping waits for the clock, which stands as long as it does so: libqb,
+    # and with it corosync, spends the last millisecond of each timer like that.
+    Change(
+        file="fs/eventpoll.c",
+        old=r"^static int ep_poll\((?:.*\n)*?\{",
+        new=r"""static void let_time_pass(void)
+{
+	static pid_t last;
+	static unsigned long sleeps;
+	static int polls;
+	ktime_t a_little = 50 * NSEC_PER_USEC;
+
+	if (current->pid != last || current->nvcsw != sleeps)
+		polls = 0;
+	if (++polls >= 10) {
+		set_current_state(TASK_INTERRUPTIBLE);
+		schedule_hrtimeout(&a_little, HRTIMER_MODE_REL);
+		polls = 10;
+	}
+	last = current->pid;
+	sleeps = current->nvcsw;
+}
+
+\g<0>""",
+    ),
+    Change(
+        file="fs/eventpoll.c",
+        old=r"^\t\tif \(timed_out\)\n\t\t\treturn 0;",
+        new=r"""\t\tif (timed_out) {
+			if (!to)
+				let_time_pass();
+			return 0;
+		}""",
+    ),
+)
