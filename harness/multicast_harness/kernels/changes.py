@@ -21,6 +21,8 @@ class Change:
     file: str
     old: str
     new: str
+    everywhere: bool = False
+    """The words may stand there several times."""
     only_some: bool = False
     """Versions that lack these words do not need the change."""
 
@@ -33,7 +35,7 @@ def change(tree: Path, changes: Iterable[Change]) -> None:
             text, found = re.subn(one.old, one.new, path.read_text(encoding="utf-8"), flags=re.MULTILINE)
         except OSError as error:
             raise LabError(f"this is no source of Linux: {error}") from error
-        if found > 1 or not (found or one.only_some):
+        if (found > 1 and not one.everywhere) or not (found or one.only_some):
             raise LabError(f"this source cannot be used: {one.file} differs from Linux 6.1 to 7.3")
         path.unlink()  # it may be a link to a source that is not ours
         path.write_text(text, encoding="utf-8")

@@ -35,6 +35,12 @@ static void __maybe_unused extract_real_entropy(void *buf, size_t len)
 static unsigned int __maybe_unused crng_real_reseed_interval(void)
 {""",
     ),
+    Change(
+        file="drivers/char/random.c",
+        old=r"queue_delayed_work\(\w+, &next_reseed, crng_reseed_interval\(\)\);",
+        new="(void)next_reseed;",
+        only_some=True,
+    ),
     # What all labs of a kernel share draws no random numbers: when it does depends on the labs before.
     Change(file="lib/rhashtable.c", old=r"tbl->hash_rnd = get_random_u32\(\);", new="tbl->hash_rnd = 1;"),
     Change(file="net/core/neighbour.c", old=r"\*x = get_random_u32\(\) \| 1;", new="*x = 1;"),
@@ -43,6 +49,23 @@ static unsigned int __maybe_unused crng_real_reseed_interval(void)
         old=r"return base \? \w+\(base\) \+ \(base >> 1\) : 0;",
         new="return base;",
     ),
+    # A counter for the identification of IP packets jumps by a random part of the time since its last use.
+    # After an hour, which always lies between two labs, it begins anew.
+    Change(
+        file="net/ipv4/route.c",
+        old=r"delta = (\w+\(now - old\));",
+        new=r"delta = !old || now - old > 3600 * HZ ? get_random_u32() - atomic_read(p_id) : \1;",
+    ),
+    # A bridge sends to the ports of a group in the order of their places in memory; here, of their numbers.
+    *(
+        Change(
+            file=f"net/bridge/{name}.c",
+            old=r"\(unsigned long\)([lr]?port|p->key\.port|pmctx->port|cfg->p|p)(?=[ )])",
+            new=r"(\1 ? \1->port_no : 0)",
+            everywhere=True,
+        )
+        for name in ("br_forward", "br_mdb", "br_multicast")
+    ),
     # The clock counts single nanoseconds. Of larger steps a part is left over at each tick, and made up for
     # by a faster clock at a moment that depends on the labs before.
     Change(
@@ -50,6 +73,8 @@ static unsigned int __maybe_unused crng_real_reseed_interval(void)
         old=r"^#define TIMER_MULTIPLIER 256$",
         new="#define TIMER_MULTIPLIER 1",
     ),
+    # A timer is not put off because another has just fired, which may be one that no lab has set.
+    Change(file="arch/um/kernel/time.c", old=r"= TIMER_MIN_DELTA,", new="= 1,", everywhere=True),
     # Time passes while a program looks at the clock, or who waits for it like that would wait for ever. None
     # passes when the kernel itself looks, which it does for what is left of the labs before, too.
     Change(

@@ -175,13 +175,14 @@ def _work(program: subprocess.Popen[bytes], application: Application, period_s: 
             return program.poll() or 1
         time.sleep(_TRIED_EVERY_S)
     descriptor = application.descriptor()
-    due_s = time.monotonic() + period_s
+    period_ns = round(period_s * 1e9)  # a float would be rounded by how long this kernel has been up
+    due_ns = time.monotonic_ns() + period_ns
     while program.poll() is None:
-        ready, _, _ = select.select([descriptor], [], [], max(0.0, due_s - time.monotonic()))
+        ready, _, _ = select.select([descriptor], [], [], max(0, due_ns - time.monotonic_ns()) / 1e9)
         if ready:
             application.dispatch()
-        if time.monotonic() >= due_s:
-            due_s += period_s
+        if time.monotonic_ns() >= due_ns:
+            due_ns += period_ns
             application.send(size)
     return program.returncode
 

@@ -175,7 +175,8 @@ class Devices:
         for bridge in bridges:
             bridge.listen()
         tick_s = time.clock_getres(_CLOCK_OF_TICKS)
-        fired_s = time.clock_gettime(_CLOCK_OF_TICKS) + _TICKS_UNTIL_FIRED * tick_s
+        # Between two ticks, so that no rounding decides which of them ends the wait.
+        fired_s = time.clock_gettime(_CLOCK_OF_TICKS) + (_TICKS_UNTIL_FIRED - 0.5) * tick_s
         while bridges and time.clock_gettime(_CLOCK_OF_TICKS) < fired_s:
             self._loop.poll(tick_s)
 

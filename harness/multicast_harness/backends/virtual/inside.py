@@ -42,8 +42,9 @@ _BEGIN_EVERY_NS = 25 * 8**5 * _TICK_NS
 ticks, and some to whole seconds (kernel/time/timer.c): each lab then meets the same rounding."""
 _DATE_S = 946_684_800
 """Each lab begins on 1 January 2000, since programs make random numbers of the date."""
-_WOKEN_WITHIN_NS = 1_000_000
-"""How late the kernel may wake who sleeps."""
+_BEFORE_A_TICK_NS = 10
+"""When the date is set. Coarse clocks count their steps from then; between two ticks, what they say would
+depend on whether an idle kernel has left a tick out."""
 _SEED = Path("/sys/module/random/parameters/seed")
 _RNDRESEEDCRNG = 0x5207
 """linux/random.h"""
@@ -117,12 +118,12 @@ def _begin_afresh(seed: int) -> None:
     unshare(CLONE_NEWNS)
     mount("proc", "/proc", "proc")
     # Among ordinary processes, the kernel's own threads too, who runs next depends on who ran before.
+    # And they are woken late, together with other timers.
     os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
     beginning = _next_beginning()
-    sleep_until(beginning - _WOKEN_WITHIN_NS)
-    while time.monotonic_ns() < beginning:  # each look takes the same time
-        pass
+    sleep_until(beginning - _TICK_NS // 2 - _BEFORE_A_TICK_NS)
     time.clock_settime(time.CLOCK_REALTIME, _DATE_S)
+    sleep_until(beginning)
     if _SEED.exists():  # another kernel than ours has its own chance
         _SEED.write_text(str(seed), encoding="ascii")
         with Path("/dev/urandom").open("rb") as random:
