@@ -1,6 +1,6 @@
 """Whether runs in virtual time record the same, byte for byte, whatever else this machine does.
 
-python benchmarks/same_records.py [--rounds 10] [--loops 2] [--kernel 6.1] [FILE[::VARIANT] ...]
+python benchmarks/same_records.py [--rounds 10] [--loops 2] [--kernel 6.1] [FILE[::VARIANT] | FOLDER ...]
 
 Runs every variant so many times, in an order that chance decides, while ``--loops`` endless loops take the
 processors. Without a file: ten scenarios of different kinds. Prints a digest of each ``run.jsonl`` with the
@@ -25,6 +25,7 @@ from multicast_harness.plan.build import build_all
 from multicast_harness.run.folder import RECORDS
 from multicast_harness.run.pool import Pool
 from multicast_harness.run.session import RunRequest
+from multicast_harness.scenario.loader import files
 
 SCENARIOS = Path(__file__).parents[1] / "scenarios"
 FILES = (
@@ -66,8 +67,10 @@ def main() -> None:
     plans = {}
     for file in given.files:
         name, _, variant = file.partition("::")
-        plan = next(one for one in build_all(Path(name)) if variant in ("", one.variant))
-        plans[plan.name] = plan
+        found = [
+            one for path in files([Path(name)]) for one in build_all(path) if variant in ("", one.variant)
+        ]
+        plans |= {plan.name: plan for plan in (found if Path(name).is_dir() else found[:1])}
     keys = [(name, number) for name in plans for number in range(given.rounds)]
     random.Random(1).shuffle(keys)
     loops = [multiprocessing.Process(target=loop, daemon=True) for _ in range(given.loops)]

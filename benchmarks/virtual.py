@@ -1,19 +1,23 @@
-"""How long a scenario takes in virtual time, beside a lab in this machine's time and the model.
+"""How long scenarios take in virtual time, beside labs in this machine's time and the model.
 
-python benchmarks/virtual.py [--rounds 5] [FILE::VARIANT]
+python benchmarks/virtual.py [--rounds 5] [--kernel 6.1] [--all] [FILE::VARIANT]
 
-"first" is a command of its own, which starts the kernel; "next" are further runs of one command, in the same
-kernel. One lab at a time. `mcast kernel build` must have made the kernel. Prints medians and the slowest.
+Without a file: the README's first scenario, and the same with a querier and 64 nodes for ten minutes. "first"
+is a command of its own, which starts the kernel; "next" are further runs of one command, in the same kernel.
+Both have one core. --all times all of scenarios/ on all cores instead. `mcast kernel build` must have made
+the kernel. The backends take turns; medians are printed, and the first one's as a multiple of the second's.
 """
 
 from __future__ import annotations
 
 import argparse
+import os
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from multicast_harness.plan.build import build_all
@@ -22,8 +26,6 @@ from multicast_harness.run.pool import Pool
 from multicast_harness.run.session import RunRequest
 
 ROOT = Path(__file__).resolve().parents[1]
-FILE = ROOT / "scenarios" / "querier-missing" / "juniper-ex.scenario.yaml"
-BACKENDS = ("virtual", "netns", "model")
 
 
 def first(backend: str, file: str, folder: Path) -> float:
@@ -52,21 +54,51 @@ def following(backend: str, plan: Plan, folder: Path, rounds: int) -> list[float
     return found[1:]
 
 
+def of_the_readme(folder: Path) -> tuple[str, str]:
+    """Write the README's scenario and a large one like it; return their variants."""
+    text = (ROOT / "README.md").read_text(encoding="utf-8").partition("```yaml\n")[2].partition("```")[0]
+    small, large = folder / "readme.scenario.yaml", folder / "large.scenario.yaml"
+    small.write_text(text, encoding="utf-8")
+    for old, new in (("count: 3", "count: 64"), ("300s", "600s"), ("speed: 100", "speed: 25")):
+        text = text.replace(old, new)
+    large.write_text(text, encoding="utf-8")
+    return f"{small}::as-shipped", f"{large}::querier-on"
+
+
+def show(what: str, times: Iterable[Sequence[float]]) -> None:
+    medians = [statistics.median(one) for one in times]
+    print(f"{what:30}" + "".join(f"{one:8.2f} s" for one in medians) + f"{medians[0] / medians[1]:8.2f}")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("file", nargs="?", default=f"{FILE}::as-shipped")
+    parser.add_argument("file", nargs="?")
     parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--kernel", help="a version; left out, the newest")
+    parser.add_argument("--all", action="store_true")
     given = parser.parse_args()
-    name, _, variant = given.file.partition("::")
-    plan = next(one for one in build_all(Path(name)) if variant in ("", one.variant))
-    print(f"{plan.name}: {plan.duration_s:g} s, {len(plan.hosts)} hosts, speed {plan.speed:g} with netns")
-    print("          first: median  slowest    next: median  slowest")
+    backends = (f"virtual:{given.kernel}" if given.kernel else "virtual", "netns", "model")
+    print(f"{'':30}   virtual     netns     model   ratio")
     with tempfile.TemporaryDirectory(prefix="mcast-virtual-times-") as made:
-        for backend in BACKENDS:
-            alone = [first(backend, given.file, Path(made)) for _ in range(given.rounds)]
-            later = following(backend, plan, Path(made), given.rounds)
-            told = (f"{statistics.median(times):12.2f} s {max(times):6.2f} s" for times in (alone, later))
-            print(f"{backend:9}" + "  ".join(told))
+        folder = Path(made)
+
+        def commands(what: str, file: str) -> None:
+            rounds = [[first(backend, file, folder) for backend in backends] for _ in range(given.rounds)]
+            show(what, zip(*rounds, strict=True))
+
+        if given.all:
+            commands("scenarios/", str(ROOT / "scenarios"))
+            return
+        os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
+        for number, file in enumerate(
+            [str(Path(given.file).absolute())] if given.file else of_the_readme(folder)
+        ):
+            name, _, variant = file.partition("::")
+            plan = next(one for one in build_all(Path(name)) if variant in ("", one.variant))
+            what = f"{len(plan.hosts)} hosts, {plan.duration_s:g} s"
+            commands(f"{what}, first", file)
+            if number == 0:
+                show(f"{what}, next", (following(one, plan, folder, given.rounds) for one in backends))
 
 
 if __name__ == "__main__":

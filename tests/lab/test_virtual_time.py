@@ -14,8 +14,9 @@ from multicast_harness.backends.netns import NetnsBackend
 from multicast_harness.errors import ExitCode, HostError, LabError
 from multicast_harness.kernels import cache
 from multicast_harness.plan.build import build_all
+from multicast_harness.run import load
 from multicast_harness.run import pool as pool_module
-from multicast_harness.run.events import Progress
+from multicast_harness.run.events import Entered, Progress
 from multicast_harness.run.folder import RECORDS
 from multicast_harness.run.pool import Pool
 from multicast_harness.run.session import RunRequest
@@ -81,20 +82,39 @@ def test_a_linux_bridge_asks_at_its_own_seconds(tmp_path):
 
 
 @pytest.mark.lab
-def test_records_are_the_same_whatever_ran_before(tmp_path):
+@pytest.mark.parametrize(("text", "switch"), [(SCENARIO, "sw1"), (BRIDGE, "br1")], ids=["emulated", "bridge"])
+def test_records_and_captures_are_the_same_whatever_ran_before(tmp_path, text, switch):
+    file = tmp_path / "mine.scenario.yaml"
+    file.write_text(text, encoding="utf-8")
+    (plan,) = build_all(file)
+    seen = {1: set(), 2: set()}
+    with Pool(jobs=1) as pool:
+        for number, seed in enumerate((1, 2, 1, 1, 2, 1)):
+            request = RunRequest(
+                plan=replace(plan, seed=seed), backend="virtual", parent=tmp_path, captures=((switch, "p1"),)
+            )
+            pool.submit(str(number), request)
+            folder = pool.wait(str(number)).folder
+            seen[seed].add(((folder / RECORDS).read_bytes(), (folder / f"{switch}-p1.pcap").read_bytes()))
+    assert (len(seen[1]), len(seen[2])) == (1, 1)
+    first, other = (records.splitlines()[1:] for records, _ in (*seen[1], *seen[2]))
+    assert first != other
+
+
+@pytest.mark.lab
+@pytest.mark.parametrize("jobs", [1, 2, None])
+def test_each_core_has_a_lab_however_busy_it_is_unless_fewer_are_wanted(tmp_path, monkeypatch, jobs):
+    monkeypatch.setattr(load, "cores", lambda: 2)
+    monkeypatch.setattr(load.CpuLoad, "share", lambda _: 1.0)
     file = tmp_path / "mine.scenario.yaml"
     file.write_text(SCENARIO, encoding="utf-8")
     (plan,) = build_all(file)
-    with Pool(jobs=1) as pool:
-        for key, seed in (("first", 1), ("between", 2), ("again", 1)):
-            request = RunRequest(
-                plan=replace(plan, seed=seed), backend="virtual", parent=tmp_path, suffix=f"-{key}"
-            )
-            pool.submit(key, request)
-        first, between, again = (pool.wait(key).folder for key in ("first", "between", "again"))
-    records = (first / RECORDS).read_bytes()
-    assert records == (again / RECORDS).read_bytes()
-    assert records.splitlines()[1:] != (between / RECORDS).read_bytes().splitlines()[1:]
+    seen = []
+    with Pool(jobs=jobs, listen=seen.append) as pool:
+        for key in "abc":
+            pool.submit(key, RunRequest(plan=plan, backend="virtual", parent=tmp_path, suffix=f"-{key}"))
+        assert sum(isinstance(event, Entered) for event in seen) == (jobs or 2)
+        assert [pool.wait(key).status for key in "abc"] == [Status.PASSED] * 3
 
 
 NARROW = """\

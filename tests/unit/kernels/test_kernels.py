@@ -2,11 +2,13 @@
 
 import os
 import tarfile
+from dataclasses import replace
 
 import pytest
 from multicast_harness.cli import execute
 from multicast_harness.errors import ExitCode, HostError, LabError
 from multicast_harness.kernels import building, cache
+from multicast_harness.kernels.changes import Change, change
 from multicast_harness.run.backends import create
 
 
@@ -55,7 +57,7 @@ def test_a_version_names_its_newest_kernel():
     other = add("6.12.3")
     assert (cache.find("6.1"), cache.find("6.1.9"), cache.find("6.12")) == (newest, older, other)
     with pytest.raises(
-        HostError, match=r"no kernel 5.10, only 6.12.3-mcast1, 6.1.12-mcast1, 6.1.9-mcast1"
+        HostError, match=rf"no kernel 5.10, only 6.12.3{cache.MARK}, 6.1.12{cache.MARK}, 6.1.9{cache.MARK}"
     ) as caught:
         cache.find("5.10")
     assert caught.value.cure == "run mcast kernel build --source linux-5.10.tar.xz"
@@ -96,39 +98,30 @@ linux:
 """
 
 
-FILES = {
-    "arch/um/include/linux/time-internal.h": "#define TIMER_MULTIPLIER 256\n",
-    "arch/um/kernel/time.c": "\ttime_travel_update_time_rel(TIMER_MULTIPLIER);\n",
-    "include/linux/once.h": "\tDO_ONCE(get_random_bytes, (buf), (nbytes))\n",
-    "kernel/time/posix-timers.c": """\
-#include <linux/posix-timers.h>
-SYSCALL_DEFINE2(clock_gettime, const clockid_t, which_clock,
-\tint error;
-""",
-    "lib/rhashtable.c": "\ttbl->hash_rnd = get_random_u32();\n",
-    "net/core/neighbour.c": """\
-\treturn base ? prandom_u32_max(base) + (base >> 1) : 0;
-\t*x = get_random_u32() | 1;
-""",
-    "arch/um/Kconfig": "config UML_TIME_TRAVEL_SUPPORT\n",
-    "drivers/char/random.c": """\
-static unsigned int crng_reseed_interval(void)
-{
-\treturn CRNG_RESEED_INTERVAL;
-}
-static void extract_entropy(void *buf, size_t len)
-{
-}
-""",
-    "fs/eventpoll.c": """\
-static int ep_poll(struct eventpoll *ep, struct epoll_event __user *events,
-\t\t   int maxevents, struct timespec64 *timeout)
-{
-\t\tif (timed_out)
-\t\t\treturn 0;
-}
-""",
-}
+FILES = {"arch/um/Kconfig": "config UML_TIME_TRAVEL_SUPPORT\n", "fs/eventpoll.c": "wait();\n"}
+CHANGE = Change(file="fs/eventpoll.c", old=r"^wait\(\);$", new=r"let_time_pass(); \g<0>")
+
+
+@pytest.fixture(autouse=True)
+def one_change(monkeypatch):
+    """The real ones are tried on the real source: tests of virtual time need the kernel that comes of it."""
+    monkeypatch.setattr(building, "CHANGES", (CHANGE,))
+
+
+@pytest.mark.parametrize(
+    ("how", "accepted"), [({}, {1}), ({"everywhere": True}, {1, 2}), ({"only_some": True}, {0, 1})]
+)
+@pytest.mark.parametrize("times", [0, 1, 2])
+def test_a_change_says_how_often_its_words_may_stand_there(tmp_path, how, accepted, times):
+    file = tmp_path / "poll.c"
+    file.write_text("wait();\n" * times)
+    changes = [replace(CHANGE, file=file.name, **how)]
+    if times in accepted:
+        change(tmp_path, changes)
+        assert file.read_text() == "let_time_pass(); wait();\n" * times
+    else:
+        with pytest.raises(LabError, match=r"poll.c differs"):
+            change(tmp_path, changes)
 
 
 def source(folder, configured="true", compiled="true", **other):

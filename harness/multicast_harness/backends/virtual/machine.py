@@ -36,6 +36,9 @@ _GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
 """What is left to do when this process is gone: then the pipe that it reads from ends."""
 _GUARDED = 'read _ && exec "$@" </dev/null'
 """The kernel, which does not begin before its guard knows it."""
+_IN_VIRTUAL_TIME = ("time-travel=inf-cpu", "nf_conntrack.hashsize=512", "initcall_blacklist=dp_init")
+"""Hours pass between two labs. All that while the kernel would sweep a large table of connections, and tend
+its own datapath for Open vSwitch, which no lab uses."""
 _LAST_LINES = 20
 _MAKE_ROOM = "make room, or set TMPDIR to another folder"
 
@@ -175,9 +178,8 @@ def command(kernel: Path, folder: Path, line: int | None = None) -> tuple[str, .
     package = Path(multicast_harness.__file__).parents[1]
     words = (
         *(f"mem={memory.MEMORY_MB}M", "root=/dev/root", "rootfstype=hostfs", "hostfs=/", "rw"),
-        *(("time-travel=inf-cpu",) if line is None else ("ssl=null", f"ssl0=fd:{line}")),
+        *(_IN_VIRTUAL_TIME if line is None else ("ssl=null", f"ssl0=fd:{line}")),
         "random.trust_cpu=on",  # else it takes a second to gather randomness of its own
-        "nf_conntrack.hashsize=512",  # the whole table is swept again and again, also between labs
         *("norandmaps", "quiet", "panic=-1", "con=null", "con0=null,fd:1"),
         *(f"init={sys.executable}", f"PYTHONPATH={package}", f"PATH={os.environ.get('PATH', os.defpath)}"),
         *("PYTHONDONTWRITEBYTECODE=1", "PYTHONHASHSEED=0"),

@@ -13,6 +13,8 @@ from contextlib import contextmanager, suppress
 
 from multicast_harness.sockets.system_calls import current_processor
 
+_CLAIM = "\0mcast-processor-"
+
 
 @contextmanager
 def on_one_processor(group: int) -> Iterator[None]:
@@ -34,7 +36,7 @@ def on_one_processor(group: int) -> Iterator[None]:
 def _claims(claim: socket.socket, processor: int) -> bool:
     """An abstract name belongs to one socket at a time, and is free again however its process ends."""
     try:
-        claim.bind(f"\0mcast-processor-{processor}")
+        claim.bind(f"{_CLAIM}{processor}")
     except OSError:
         return False
     return True
