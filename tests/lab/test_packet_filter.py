@@ -490,6 +490,13 @@ def test_fragments_meet_rules_where_they_are_not_put_together_yet(stage, text):
         assert stage.passed_in_pieces(packet) is evaluator.rule(Direction.IN, packet).passes, packet
 
 
+@pytest.fixture(scope="module")
+def finds_ports_in_later_fragments(stage):
+    """Whether nft does so in this kernel, as in the evaluator: see docs/kernel-quirks.md."""
+    stage.set_rules(read_rules("nft", in_chain("udp dport 0 drop", hook="prerouting")))
+    return not stage.passed_in_pieces(IN_PIECES[0])
+
+
 @pytest.mark.parametrize(
     "rule",
     [
@@ -505,9 +512,11 @@ def test_fragments_meet_rules_where_they_are_not_put_together_yet(stage, text):
     ],
 )
 @pytest.mark.parametrize("hook", ["prerouting", "input"])
-def test_fragments_meet_nft(stage, rule, hook):
+def test_fragments_meet_nft(stage, finds_ports_in_later_fragments, rule, hook):
     commands = read_rules("nft", in_chain(rule, hook=hook))
     stage.set_rules(commands)
     evaluator = HostFirewall.of(commands, ADDRESSES)
+    first_decides = "port" in rule and not finds_ports_in_later_fragments
     for packet in IN_PIECES:
-        assert stage.passed_in_pieces(packet) is evaluator.rule(Direction.IN, packet).passes, packet
+        ruled = replace(packet, fragments=()) if first_decides else packet
+        assert stage.passed_in_pieces(packet) is evaluator.rule(Direction.IN, ruled).passes, packet
