@@ -3,11 +3,21 @@
 import pytest
 from multicast_harness.backends.netns import NetnsBackend
 from multicast_harness.errors import HostError
+from multicast_harness.kernels import cache
 
 
 @pytest.fixture(autouse=True, scope="session")
 def _host_can_hold_labs():
     try:
         NetnsBackend().check_host()
+    except HostError as error:
+        pytest.skip(str(error))
+
+
+@pytest.fixture(scope="session")
+def kernel():
+    """The kernel for virtual time."""
+    try:
+        return cache.find()
     except HostError as error:
         pytest.skip(str(error))

@@ -7,7 +7,7 @@ from multicast_harness.run.session import RunRequest
 from multicast_harness.verdicts.judge import Status
 
 SCENARIO = """\
-scenario: 64 nodes of corosync hold one ring for ten minutes
+scenario: 64 nodes of corosync hold one ring
 source: corosync.conf(5), the timeouts of a cluster of that size
 speed: 100
 duration: 600s
@@ -22,11 +22,15 @@ expect:
 
 
 @pytest.mark.lab
-@pytest.mark.alone
-@pytest.mark.parametrize("backend", ["netns", "model"])
-def test_64_nodes_hold_one_ring_for_ten_minutes(tmp_path, backend):
+@pytest.mark.parametrize(
+    ("backend", "duration"),
+    [pytest.param("netns", "120s", marks=pytest.mark.alone), ("virtual", "600s"), ("model", "600s")],
+)
+def test_64_nodes_hold_one_ring(request, tmp_path, backend, duration):
+    if backend == "virtual":
+        request.getfixturevalue("kernel")
     path = tmp_path / "large.scenario.yaml"
-    path.write_text(SCENARIO, encoding="utf-8")
+    path.write_text(SCENARIO.replace("600s", duration), encoding="utf-8")
     (plan,) = build_all(path)
     with Pool(jobs=1) as pool:
         pool.submit("one", RunRequest(plan=plan, backend=backend, parent=tmp_path / "runs"))

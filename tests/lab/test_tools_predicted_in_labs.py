@@ -19,6 +19,7 @@ from multicast_harness.plan.mcfirst import PlanMcfirst
 from multicast_harness.plan.omping import PlanOmping
 from multicast_harness.plan.ssmping import PlanAsmping, PlanSsmping
 from multicast_harness.plan.tools import Made
+from multicast_harness.run.backends import first_able
 from multicast_harness.run.pool import Pool
 from multicast_harness.run.session import RunRequest
 
@@ -138,6 +139,8 @@ def test_a_lab_and_the_model_have_the_same_figures(tmp_path, case):
     network_changes, tool_changes = CASES[case]
     one = tool(**tool_changes)
     plan = replace(network(tmp_path, **network_changes), tools=(one,))
-    lab, model = (records(tmp_path, plan, backend) for backend in ("netns", "model"))
+    waits_long = plan.duration_s / plan.speed > 5
+    of_lab = first_able(("virtual", "netns")) if waits_long else "netns"
+    lab, model = (records(tmp_path, plan, backend) for backend in (of_lab, "model"))
     assert statuses(lab, one.hosts) == statuses(model, one.hosts)
     assert figures(lab) == figures(model)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness.backends.netns import NetnsBackend
-from multicast_harness.errors import ExitCode, HostError, LabError
+from multicast_harness.errors import ExitCode, LabError
 from multicast_harness.kernels import cache
 from multicast_harness.plan.build import build_all
 from multicast_harness.run import load
@@ -22,6 +22,8 @@ from multicast_harness.run.pool import Pool
 from multicast_harness.run.session import RunRequest
 from multicast_harness.verdicts.judge import Status
 from same_in_the_model import run_both
+
+pytestmark = pytest.mark.usefixtures("kernel")
 
 SCENARIO = """\
 scenario: nobody asks, and a querier heals it
@@ -39,14 +41,6 @@ expect:
   - {deliver: totem, from: 262s, until: 279s, result: none}
   - {heals: totem, after: asked, within: 15s}
 """
-
-
-@pytest.fixture(autouse=True, scope="module")
-def _there_is_a_kernel():
-    try:
-        cache.find()
-    except HostError as error:
-        pytest.skip(str(error))
 
 
 @pytest.mark.lab

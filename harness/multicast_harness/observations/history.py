@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from multicast_harness.observations.cluster_log import ClusterLog
 from multicast_harness.observations.membership import MembershipLog
 from multicast_harness.observations.model import (
+    HELD_IN_VIRTUAL_TIME_S,
     Acted,
     Arrived,
     Ended,
@@ -217,9 +218,15 @@ class History:
         if self.complete:
             return max(self.plan.duration_s, self.last_at_s)
         behind_s = self.guard_s if self.ended is not None else REPORTED_EVERY_REAL_S * self.plan.speed
-        return max(0.0, self.last_at_s - behind_s)
+        return max(0.0, self.last_at_s - behind_s - self._held_s)
+
+    @property
+    def _held_s(self) -> float:
+        """How much later a lab in virtual time tells things. When it is interrupted, it tells no more."""
+        virtual = self.started is not None and self.started.backend.partition(":")[0] == "virtual"
+        return HELD_IN_VIRTUAL_TIME_S if virtual else 0.0
 
     def impaired_until(self, at_s: float) -> tuple[Impaired, ...]:
         """Return what this machine had lost or delayed by a moment; it may have been told a little later."""
-        told_s = at_s + REPORTED_EVERY_REAL_S * self.plan.speed
+        told_s = at_s + REPORTED_EVERY_REAL_S * self.plan.speed + self._held_s
         return tuple(record for record in self.impairments if record.at_s <= told_s)

@@ -11,6 +11,9 @@ from dataclasses import dataclass, field
 
 from multicast_harness.protocols.causes import NO_CAUSE, Cause
 
+HELD_IN_VIRTUAL_TIME_S = 30.0
+"""How long a lab in virtual time gathers arrivals and losses: each report costs many system calls."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Started:

@@ -90,9 +90,9 @@ class Recorder:
     gathered, and on ``flush``.
     """
 
-    def __init__(self, path: Path, flush_every_s: float = FLUSH_EVERY_S) -> None:
+    def __init__(self, path: Path, flush_every_s: float | None = None) -> None:
         self._path = path
-        self._flush_every_s = flush_every_s
+        self._flush_every_s = flush_every_s or FLUSH_EVERY_S
         self._lines: list[str] = []
         self._flushed_s = time.monotonic()
         try:

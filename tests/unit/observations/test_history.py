@@ -159,6 +159,16 @@ def test_a_killed_run_is_known_until_a_little_before_its_last_record():
     assert History([], PLAN).known_until_s == 0.0
 
 
+@pytest.mark.parametrize("backend", ["virtual", "virtual:6.1"])
+def test_a_lab_in_virtual_time_tells_things_half_a_minute_later(backend):
+    real_time = plan(speed=1.0)
+    started = replace(run(real_time, [])[0], backend=backend)
+    drop = Impaired(at_s=50.0, what="backlog", count=3)
+    history = History([started, drop, Ended(at_s=50.0, status="interrupted")], real_time)
+    assert history.known_until_s == pytest.approx(19.999)
+    assert (history.impaired_until(19.0), history.impaired_until(20.0)) == ((), (drop,))
+
+
 def test_losses_are_told_a_little_later():
     drop = Impaired(at_s=31.0, what="backlog", count=3)
     assert History([drop], plan(speed=10.0)).impaired_until(30.0) == (drop,)

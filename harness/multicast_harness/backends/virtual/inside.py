@@ -21,7 +21,7 @@ from pathlib import Path
 from multicast_harness.backends.netns import NetnsBackend
 from multicast_harness.backends.virtual.job import Job, mistake
 from multicast_harness.errors import HarnessError, LabError
-from multicast_harness.observations.model import Impaired, Record
+from multicast_harness.observations.model import HELD_IN_VIRTUAL_TIME_S
 from multicast_harness.observations.record import Recorder
 from multicast_harness.sockets.system_calls import (
     CLONE_NEWNS,
@@ -34,8 +34,6 @@ from multicast_harness.sockets.system_calls import (
 
 _LOOK_EVERY_S = 1.0
 """Of virtual time, which costs a moment where nothing else happens."""
-_REPORT_WITHIN_S = 10.0
-"""Records are handed out as often as by a lab at speed 100: each time costs a system call a socket."""
 _TICK_NS = 10_000_000
 _BEGIN_EVERY_NS = 25 * 8**5 * _TICK_NS
 """Labs begin at multiples of this. The kernel rounds timers of up to six hours to powers of eight of its
@@ -93,24 +91,14 @@ def _run(job: Job) -> HarnessError | None:
     try:
         plan, options = job.read()
         _begin_afresh(plan.seed)
-        with Recorder(job.records, _REPORT_WITHIN_S) as recorder:
-            NetnsBackend().run(
-                replace(plan, speed=1.0),
-                replace(options, report_within_s=_REPORT_WITHIN_S),
-                lambda record: recorder.write(_dated_back(record)),
-            )
+        options = replace(options, report_within_s=HELD_IN_VIRTUAL_TIME_S)
+        with Recorder(job.records, HELD_IN_VIRTUAL_TIME_S) as recorder:
+            NetnsBackend().run(replace(plan, speed=1.0), options, recorder.write)
     except HarnessError as broken:
         return broken
     except BaseException:  # noqa: BLE001  nobody is above this process who could tell
         return mistake()
     return None
-
-
-def _dated_back(record: Record) -> Record:
-    """Give a loss the earliest moment at which it can have happened: verdicts expect it to be told sooner."""
-    if isinstance(record, Impaired):
-        return replace(record, at_s=max(0.0, round(record.at_s - _REPORT_WITHIN_S, 6)))
-    return record
 
 
 def _begin_afresh(seed: int) -> None:
