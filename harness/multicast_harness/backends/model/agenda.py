@@ -97,7 +97,8 @@ class Agenda:
                 at_s, _, call = pop(later)
             else:
                 break
-            self.now = max(self.now, at_s)
+            if at_s > self.now:  # noqa: PLR1730  a call of max takes as long as the rest of this loop
+                self.now = at_s
             self.events += 1
             call()
         self.now = max(self.now, end_s)

@@ -10,6 +10,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from ipaddress import IPv4Interface, IPv6Interface
 from random import Random
 from typing import TYPE_CHECKING
 
@@ -19,7 +20,7 @@ from multicast_harness.backends.model.cables import CableEnd, Datagram, Datagram
 from multicast_harness.backends.model.trails import Trail
 from multicast_harness.backends.protocol_records import Journal
 from multicast_harness.plan.addresses import mac_bytes
-from multicast_harness.plan.model import Cast, Forgery, PeerKind, PlanHost, PlanStream
+from multicast_harness.plan.model import Cast, Forgery, PeerKind, Plan, PlanHost, PlanStream
 from multicast_harness.protocols.dialect import Dialect
 from multicast_harness.protocols.dialect import read as read_frame
 from multicast_harness.protocols.effects import (
@@ -92,7 +93,7 @@ class Host:
     def __init__(
         self,
         plan: PlanHost,
-        own_addresses: tuple[OwnAddress, ...],
+        network: Plan,
         agenda: Agenda,
         chance: Random,
         journal: Journal,
@@ -111,7 +112,7 @@ class Host:
         self._is_genuine = not plan.emulated
         machines = {
             config.dialect: MembershipHost(config, chance, port=INTERFACE)
-            for config in (plan.emulated.values() or _linux(plan, own_addresses[0].network.prefixlen, speed))
+            for config in (plan.emulated.values() or _linux(plan, network.prefix_length, speed))
         }
         self._igmp = machines.get(Dialect.IGMP)
         self._mld = machines.get(Dialect.MLD)
@@ -126,7 +127,7 @@ class Host:
         """The streams whose sockets the kernel let join."""
         self._wakes_at_s = math.inf
         self._trail = Trail(agenda)
-        self._firewall = _firewall(plan, own_addresses)
+        self._firewall = _firewall(plan, network)
         self._answers: Callable[[Address], bool] | None = None
         self.is_guarded = self._firewall is not None
         """Whether it may drop what comes to it."""
@@ -425,9 +426,17 @@ def _linux(host: PlanHost, prefix_length: int, speed: float) -> Iterable[HostCon
         )
 
 
-def _firewall(plan: PlanHost, own_addresses: tuple[OwnAddress, ...]) -> HostFirewall | None:
+def _firewall(plan: PlanHost, network: Plan) -> HostFirewall | None:
     if not plan.firewall:
         return None
     from multicast_harness.protocols.firewall.host import HostFirewall  # noqa: PLC0415  most hosts have none
 
-    return HostFirewall.of(plan.firewall, own_addresses)
+    return HostFirewall.of(plan.firewall, _addresses(plan, network))
+
+
+def _addresses(host: PlanHost, plan: Plan) -> tuple[OwnAddress, ...]:
+    """A host's addresses with their networks, that of IPv4 first."""
+    found: list[OwnAddress] = [IPv4Interface((host.address, plan.prefix_length))]
+    if host.address6 is not None and host.link_local is not None:
+        found += [IPv6Interface((host.address6, plan.prefix_length6)), IPv6Interface((host.link_local, 64))]
+    return tuple(found)

@@ -9,7 +9,6 @@ import errno
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import cached_property, partial
-from ipaddress import IPv4Interface, IPv6Interface
 from random import Random
 from typing import TYPE_CHECKING
 
@@ -24,11 +23,10 @@ from multicast_harness.backends.model.switches import Switch
 from multicast_harness.backends.model.vxlan import VxlanSwitch
 from multicast_harness.backends.protocol_records import Journal
 from multicast_harness.observations.model import Membership
-from multicast_harness.plan.model import End, Forgery, ImpairedEnd, Plan, PlanHost, PlanStream
+from multicast_harness.plan.model import End, Forgery, ImpairedEnd, Plan, PlanStream
 from multicast_harness.plan.next_hops import NextHops, Routes
 from multicast_harness.plan.routing import Routing
 from multicast_harness.protocols.dialect import Dialect
-from multicast_harness.protocols.firewall.packet import OwnAddress
 from multicast_harness.protocols.snooping_config import SnoopingConfig
 
 if TYPE_CHECKING:
@@ -91,7 +89,7 @@ class Network:
         hosts = {
             host.name: Host(
                 host,
-                _addresses(host, plan),
+                plan,
                 agenda,
                 chance,
                 journal(host.name),
@@ -266,11 +264,3 @@ class Network:
     def last_arrival_s(self) -> float:
         """Return when the last frame arrives that a cable has held so far."""
         return max((end.last_out_s for end in self._ends.values()), default=0.0)
-
-
-def _addresses(host: PlanHost, plan: Plan) -> tuple[OwnAddress, ...]:
-    """A host's addresses with their networks, that of IPv4 first."""
-    found: list[OwnAddress] = [IPv4Interface((host.address, plan.prefix_length))]
-    if host.address6 is not None and host.link_local is not None:
-        found += [IPv6Interface((host.address6, plan.prefix_length6)), IPv6Interface((host.link_local, 64))]
-    return tuple(found)
