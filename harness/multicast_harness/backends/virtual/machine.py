@@ -36,9 +36,14 @@ _GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
 """What is left to do when this process is gone: then the pipe that it reads from ends."""
 _GUARDED = 'read _ && exec "$@" </dev/null'
 """The kernel, which does not begin before its guard knows it."""
-_IN_VIRTUAL_TIME = ("time-travel=inf-cpu", "nf_conntrack.hashsize=512", "initcall_blacklist=dp_init")
-"""Hours pass between two labs. All that while the kernel would sweep a large table of connections, and tend
-its own datapath for Open vSwitch, which no lab uses."""
+_IN_VIRTUAL_TIME = (
+    "time-travel=inf-cpu",
+    "seccomp=auto",  # quicker system calls than by ptrace, in kernels that have it
+    # Hours pass between two labs. All that while the kernel would sweep a large table of connections, and
+    # tend its own datapath for Open vSwitch, which no lab uses.
+    "nf_conntrack.hashsize=512",
+    "initcall_blacklist=dp_init",
+)
 _LAST_LINES = 20
 _MAKE_ROOM = "make room, or set TMPDIR to another folder"
 
