@@ -47,6 +47,8 @@ from multicast_harness.wire.membership import Address
 
 _SO_MEMINFO = 55
 _SENDS_BETWEEN_READS = 8
+_SMALL_SENDS_BETWEEN_READS, _SMALL_BYTES = 32, 1500
+"""Of small datagrams to a group. So many fit into the 208 KB that a socket has by default, with room left."""
 _READ_BYTES = 128
 """Of each datagram: more than the headers of IP, UDP and a probe."""
 
@@ -266,9 +268,11 @@ class Traffic:
             self._loop.call_at(self._clock.real(at_s), lambda: self._send(stream, sequence, at_s))
 
     def _send(self, stream: PlanStream, sequence: int, due_s: float) -> None:
-        for index, name in enumerate(stream.senders):
+        small = stream.cast is Cast.MULTICAST and stream.size <= _SMALL_BYTES
+        between_reads = _SMALL_SENDS_BETWEEN_READS if small else _SENDS_BETWEEN_READS
+        for count, name in enumerate(stream.senders, 1):
             self.send_one(stream, name, sequence, due_s)
-            if index % _SENDS_BETWEEN_READS == _SENDS_BETWEEN_READS - 1:
+            if count % between_reads == 0:
                 self._loop.poll()
         self._schedule(stream, sequence + 1)
 
