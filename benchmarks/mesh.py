@@ -67,7 +67,7 @@ class Plain:
             with devices.enter_host(host.name):
                 sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
-            interface = struct.pack("4s4si", self.group.packed, bytes(4), 2)
+            interface = struct.pack("4s4si", self.group.packed, bytes(4), devices.interface_index(host.name))
             sock.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, interface)
             sock.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, interface)
             sock.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_LOOP, 0)
