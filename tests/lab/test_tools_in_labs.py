@@ -10,6 +10,7 @@ from multicast_harness.backends.netns import own_probe
 from multicast_harness.plan.mcfirst import PlanMcfirst
 from multicast_harness.plan.ssmping import PlanAsmping, PlanSsmping
 from multicast_harness.plan.tools import Made
+from multicast_harness.run.backends import first_able
 from tool_plans import SNOOPS, Run, asmping, tool
 
 pytestmark = pytest.mark.lab
@@ -40,7 +41,8 @@ def test_an_omping_between_three_nodes(tmp_path, mode):
 
 def test_without_a_querier_multicast_ends_and_unicast_goes_on(tmp_path):
     """A class C switch forgets its members 260 s after their one report."""
-    run = Run(tmp_path, tool(stop_s=320.0), speed=100, duration="330s", switch=SNOOPS)
+    never_late = first_able(("virtual", "netns"))
+    run = Run(tmp_path, tool(stop_s=320.0), backend=never_late, speed=100, duration="330s", switch=SNOOPS)
     for host, peer in PAIRS:
         sent, received = run.figures("unicast")[host, peer]
         assert sent > 300

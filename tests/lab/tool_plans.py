@@ -49,10 +49,10 @@ def plan_with(folder, *tools, speed=1, duration="10s", switch=FLOODS, steps="", 
 class Run:
     """One run with tools, and its records."""
 
-    def __init__(self, folder, *tools, **more):
+    def __init__(self, folder, *tools, backend="netns", **more):
         plan = plan_with(folder, *tools, **more)
         with Pool(jobs=1) as pool:
-            pool.submit("one", RunRequest(plan=plan, backend="netns", parent=folder / "runs"))
+            pool.submit("one", RunRequest(plan=plan, backend=backend, parent=folder / "runs"))
             self.outcome = pool.wait("one")
         assert self.outcome.error is None, self.outcome.error
         lines = (self.outcome.folder / "run.jsonl").read_text(encoding="utf-8").splitlines()
