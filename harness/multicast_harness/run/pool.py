@@ -193,7 +193,7 @@ class Pool:
         return share is not None and share < load.BUSY_SHARE
 
     def _has_free_kernel(self) -> bool:
-        """There is one for each core, and no load makes it late. A run that is judged has given its back."""
+        """Each core has a kernel, which no load makes late. A run that is being judged needs none."""
         in_kernels = sum(running.phase != JUDGE_PHASE for running in self._running.values())
         return in_kernels < load.cores() and len(self._running) < min(self._places, 2 * load.cores())
 

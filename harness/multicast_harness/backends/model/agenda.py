@@ -97,7 +97,7 @@ class Agenda:
                 at_s, _, call = pop(later)
             else:
                 break
-            if at_s > self.now:  # noqa: PLR1730  a call of max takes as long as the rest of this loop
+            if at_s > self.now:  # noqa: PLR1730  saves a call for each event
                 self.now = at_s
             self.events += 1
             call()
