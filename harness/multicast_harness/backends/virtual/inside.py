@@ -66,6 +66,8 @@ def serve(machine: Path) -> None:
         if running == 0:
             try:
                 job.end(_run(job))
+            except BaseException:  # noqa: BLE001  whoever waits for the job has to know
+                job.end(mistake())
             finally:
                 os._exit(0)
         setns(own, CLONE_NEWPID)
@@ -96,8 +98,6 @@ def _run(job: Job) -> HarnessError | None:
             NetnsBackend().run(replace(plan, speed=1.0), options, recorder.write)
     except HarnessError as broken:
         return broken
-    except BaseException:  # noqa: BLE001  nobody is above this process who could tell
-        return mistake()
     return None
 
 
