@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 from multicast_harness.backends.netns import NetnsBackend
+from multicast_harness.backends.virtual import memory
+from multicast_harness.backends.virtual.machine import command
 from multicast_harness.errors import ExitCode, LabError
 from multicast_harness.kernels import cache
 from multicast_harness.plan.build import build_all
@@ -81,7 +83,7 @@ def test_records_and_captures_are_the_same_whatever_ran_before(tmp_path, text, s
     file = tmp_path / "mine.scenario.yaml"
     file.write_text(text, encoding="utf-8")
     (plan,) = build_all(file)
-    seen = {1: set(), 2: set()}
+    seen = {}
     with Pool(jobs=1) as pool:
         for number, seed in enumerate((1, 2, 1, 1, 2, 1)):
             request = RunRequest(
@@ -89,10 +91,41 @@ def test_records_and_captures_are_the_same_whatever_ran_before(tmp_path, text, s
             )
             pool.submit(str(number), request)
             folder = pool.wait(str(number)).folder
-            seen[seed].add(((folder / RECORDS).read_bytes(), (folder / f"{switch}-p1.pcap").read_bytes()))
-    assert (len(seen[1]), len(seen[2])) == (1, 1)
-    first, other = (records.splitlines()[1:] for records, _ in (*seen[1], *seen[2]))
-    assert first != other
+            left = ((folder / RECORDS).read_text().splitlines(), (folder / f"{switch}-p1.pcap").read_bytes())
+            records, capture = seen.setdefault(seed, left)
+            assert left[0] == records, f"run {number}"
+            assert left[1] == capture, f"run {number}"
+    assert seen[1][0][1:] != seen[2][0][1:]
+
+
+SHOW_THREADS = """\
+import os, pathlib
+from multicast_harness.sockets.system_calls import mount
+mount("proc", "/proc", "proc")
+with open(__file__ + ".out", "w") as out:
+    for name in pathlib.Path("/proc").glob("[0-9]*/comm"):
+        print(os.sched_getparam(int(name.parent.name)).sched_priority, name.read_text().strip(), file=out)
+"""
+
+
+@pytest.mark.lab
+def test_the_kernels_threads_run_in_a_fixed_order_and_before_a_lab(tmp_path):
+    """Under the fair scheduler about one run in some hundreds differs, which the test above seldom meets."""
+    script = tmp_path / "threads"
+    script.write_text(SHOW_THREADS)
+    words = command(cache.find(), tmp_path)
+    subprocess.run(
+        (*words[: words.index("--") + 1], script),
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        cwd=tmp_path,
+        env=os.environ | {"TMPDIR": memory.place(memory.places())},
+        start_new_session=True,
+        timeout=120,
+        check=False,  # a kernel panics when its first process ends
+    )
+    found = re.findall(r"(\d+) (ksoftirqd|kworker/[0u])", script.with_suffix(".out").read_text())
+    assert set(found) == {("4", "ksoftirqd"), ("3", "kworker/0"), ("2", "kworker/u")}
 
 
 @pytest.mark.lab

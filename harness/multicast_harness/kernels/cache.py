@@ -12,7 +12,7 @@ from multicast_harness import caches
 from multicast_harness.errors import HostError
 
 BUILD = "mcast kernel build"
-MARK = "-mcast2"
+MARK = "-mcast3"
 """Ends the release of what is built here. It counts how the source is changed and configured: kernels that
 another version of the harness has built are not used."""
 _DIGITS = re.compile(r"\d+")

@@ -66,6 +66,32 @@ static unsigned int __maybe_unused crng_real_reseed_interval(void)
         )
         for name in ("br_forward", "br_mdb", "br_multicast")
     ),
+    # The kernel's own threads run in a fixed order, and before a lab (priority 1). The fair scheduler goes by
+    # how long each has run, in the labs before too; and who runs first draws the next random number.
+    Change(
+        file="kernel/kthread.c",
+        old=r"^#include <linux/kthread.h>$",
+        new=r"\g<0>\n#include <linux/time-internal.h>",
+    ),
+    Change(
+        file="kernel/kthread.c",
+        old=r"^\t\tret = threadfn\(data\);$",
+        new=r"""\t\tif (time_travel_mode == TT_MODE_INFCPU) {
+			struct sched_param rank = { .sched_priority = 4 };
+
+			if (!strstarts(current->comm, "ksoftirqd"))
+				rank.sched_priority -= strstarts(current->comm, "kworker/0") ? 1 : 2;
+			sched_setscheduler_nocheck(current, SCHED_FIFO, &rank);
+		}
+\g<0>""",
+    ),
+    # Packets do not wait for ksoftirqd because it has been woken for something else.
+    Change(
+        file="kernel/softirq.c",
+        old=r"return tsk && task_is_running\(tsk\) && !__kthread_should_park\(tsk\);",
+        new=r"(void)tsk;\n\treturn false;",
+        only_some=True,
+    ),
     # The clock counts single nanoseconds. Of larger steps a part is left over at each tick, and made up for
     # by a faster clock at a moment that depends on the labs before.
     Change(

@@ -105,7 +105,7 @@ def _begin_afresh(seed: int) -> None:
     """Make this process the only lab that its kernel ever had, so that it comes out the same again."""
     unshare(CLONE_NEWNS)
     mount("proc", "/proc", "proc")
-    # Among ordinary processes, the kernel's own threads too, who runs next depends on who ran before.
+    # Among ordinary processes, who runs next depends on who ran before.
     # And they are woken late, together with other timers.
     os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
     beginning = _next_beginning()
