@@ -35,7 +35,7 @@ class Journal:
                 present=change.present,
                 port=change.port,
                 group=_text(change.group),
-                address=str(change.address or ""),
+                address=_text(change.address),
                 cause=change.cause,
                 filter=str(change.filter) if change.present else "",
                 protocol=dialect.value,
@@ -61,7 +61,7 @@ class Journal:
             Queried(
                 at_s=self._scenario(now),
                 host=self._device,
-                source=str(source),
+                source=_text(source),
                 version=query.version,
                 group=_text(query.group),
                 protocol=dialect.value,
@@ -76,7 +76,7 @@ class Journal:
                 switch=self._device,
                 port=heard.port,
                 what=heard.what,
-                source=str(heard.source),
+                source=_text(heard.source),
                 group=_text(heard.group),
                 sent=heard.sent,
                 protocol=dialect.value,
@@ -85,6 +85,6 @@ class Journal:
 
 
 @lru_cache(maxsize=256)
-def _text(group: Address | None) -> str:
-    """A group as records have it: few groups are in many of them."""
-    return str(group or "")
+def _text(address: Address | None) -> str:
+    """An address as records have it: a few groups and queriers are in most of them."""
+    return str(address or "")

@@ -8,6 +8,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import Enum, auto
+from functools import lru_cache
+
+from multicast_harness.wire.membership import Address
 
 
 class CauseKind(Enum):
@@ -102,6 +105,12 @@ class Cause:
     port: str = ""
     queries: int = 0
     text: str = ""
+
+
+@lru_cache(maxsize=64)
+def caused_by(kind: CauseKind, address: Address) -> Cause:
+    """A cause that names a device. One query is the same cause in every switch that it passes."""
+    return Cause(kind=kind, address=str(address))
 
 
 NO_CAUSE = Cause(kind=CauseKind.UNKNOWN)

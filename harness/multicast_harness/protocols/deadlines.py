@@ -25,6 +25,15 @@ def moment(now: float, interval_s: float) -> float:
     return now + interval_s if interval_s else math.inf
 
 
+def earliest(*deadlines: float | None) -> float | None:
+    """The first of these deadlines; None if there is none."""
+    first = None
+    for at in deadlines:
+        if at is not None and (first is None or at < first):
+            first = at
+    return first
+
+
 class Timer(Generic[K]):
     """When a key falls due, and when the heap brings it up: at its own time or before.
 

@@ -20,7 +20,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness.protocols.causes import Cause, CauseKind
+from multicast_harness.protocols.causes import Cause, CauseKind, caused_by
 from multicast_harness.protocols.deadlines import Deadlines, moment
 from multicast_harness.protocols.effects import Effect, Table, TableChange
 from multicast_harness.wire.membership import Address
@@ -111,14 +111,14 @@ class Election:
             self._forget(highest)
         self._rivals.set(source, moment(now, self.interval_s))
         self._ports[source] = port
-        return self._settle(Cause(kind=CauseKind.QUERY, address=str(source)))
+        return self._settle(caused_by(CauseKind.QUERY, source))
 
     def expire(self, now: float) -> list[Effect]:
         """Forget the rivals that fell silent."""
         effects: list[Effect] = []
         for address in self._rivals.pop_due(now):
             del self._ports[address]
-            effects += self._settle(Cause(kind=CauseKind.QUERIER_SILENT, address=str(address)))
+            effects += self._settle(caused_by(CauseKind.QUERIER_SILENT, address))
         return effects
 
     def rest(self, cause: Cause) -> list[Effect]:

@@ -14,7 +14,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness.protocols.causes import Cause, CauseKind
+from multicast_harness.protocols.causes import Cause, CauseKind, caused_by
 from multicast_harness.protocols.deadlines import moment
 from multicast_harness.protocols.dialect import can_have_members, source_specific
 from multicast_harness.protocols.effects import Effect, TableChange
@@ -234,7 +234,7 @@ class MemberLearning:
         if not queries.sources and not queries.group:
             return []
         if self._config.leaves_fast(entry[1]):
-            cause = Cause(kind=CauseKind.FAST_LEAVE, address=str(source))
+            cause = caused_by(CauseKind.FAST_LEAVE, source)
             changes = self.table.end(entry, queries, cause)
             return [*self._forget_older_hosts(changes)]
         return self._query(entry, queries, now)
@@ -311,4 +311,4 @@ def _alone(record: GroupRecord) -> membership.RecordReport:
 
 
 def _report_of(source: Address) -> Cause:
-    return Cause(kind=CauseKind.REPORT, address=str(source))
+    return caused_by(CauseKind.REPORT, source)

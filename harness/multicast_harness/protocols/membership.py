@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from typing import assert_never
 
 from multicast_harness.protocols.causes import Cause, CauseKind
-from multicast_harness.protocols.deadlines import Deadlines, Timer
+from multicast_harness.protocols.deadlines import Deadlines, Timer, earliest
 from multicast_harness.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter, Table, TableChange
 from multicast_harness.wire.membership import Address, RecordType
 
@@ -271,10 +271,7 @@ class MembershipTable:
 
     def next_deadline(self, before_s: float = math.inf) -> float | None:
         """When the next timer runs out; None if none does before a moment."""
-        group_s, source_s = self._group_timers.next(before_s), self._source_timers.next(before_s)
-        if source_s is None or (group_s is not None and group_s <= source_s):
-            return group_s
-        return source_s
+        return earliest(self._group_timers.next(before_s), self._source_timers.next(before_s))
 
     def _remove(self, entries: Iterable[Entry], cause: Cause) -> list[TableChange]:
         changes: list[TableChange] = []

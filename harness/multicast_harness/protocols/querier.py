@@ -14,6 +14,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from multicast_harness.protocols.causes import Cause, CauseKind
+from multicast_harness.protocols.deadlines import earliest
 from multicast_harness.protocols.dialect import can_have_members
 from multicast_harness.protocols.effects import Effect, Send
 from multicast_harness.protocols.election import Election
@@ -50,6 +51,8 @@ class Querier:
         self._next_general_s: float | None = None
         self._startup_left = 0
         self._general_queries = 0
+        self._general_said: tuple[tuple[str, ...], list[Effect]] | None = None
+        """The ports of the last general query, and its effects: the next one is the same."""
         self._follow_ups = FollowUps(
             count=config.last_member_count,
             interval_s=config.last_member_interval_s,
@@ -220,13 +223,12 @@ class Querier:
 
     def next_deadline(self) -> float | None:
         """When ``tick`` must be called next; None while there is nothing to wait for."""
-        moments = (
+        return earliest(
             self._next_general_s,
             self._follow_ups.next_deadline(),
             self._election.next_deadline(),
             self._stands_at_s,
         )
-        return min((moment for moment in moments if moment is not None), default=None)
 
     def _stand(self, now: float, cause: Cause) -> list[Effect]:
         self._startup_left = self._config.startup_query_count
@@ -290,7 +292,9 @@ class Querier:
         startup_s, usual_s = self._config.startup_query_interval_s, self._config.query_interval_s
         self._next_general_s = now + (startup_s if self._startup_left else usual_s)
         renamed = self._election.stand(self._config.address, _CONFIGURED)
-        return renamed + self._send(self._general(), self._ports)
+        if self._general_said is None or self._general_said[0] != self._ports:
+            self._general_said = (self._ports, self._send(self._general(), self._ports))
+        return renamed + self._general_said[1]
 
     def _send_specific(self, queries: Iterable[SpecificQuery]) -> list[Effect]:
         """Send these queries; one with more sources than it has room for becomes several."""

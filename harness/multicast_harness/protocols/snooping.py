@@ -13,8 +13,8 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import assert_never
 
-from multicast_harness.protocols.causes import Cause, CauseKind
-from multicast_harness.protocols.deadlines import moment
+from multicast_harness.protocols.causes import Cause, CauseKind, caused_by
+from multicast_harness.protocols.deadlines import earliest, moment
 from multicast_harness.protocols.dialect import Dialect
 from multicast_harness.protocols.dialect import read as read_any
 from multicast_harness.protocols.effects import Effect, Send, SourceFilter
@@ -278,13 +278,12 @@ class SnoopingSwitch:
         Whoever calls it at ``before_s`` anyway saves much by saying so: what is due later may be None too.
         """
         querier = self._election if self._querier is None else self._querier
-        moments = (
+        return earliest(
             self._learning.table.next_deadline(before_s),
             self._routers.next_deadline(),
             querier.next_deadline(),
             self._forwarding.next_deadline(),
         )
-        return min((at for at in moments if at is not None), default=None)
 
     def _snoop(self, port: str, frame: bytes, read: membership.ControlFrame, now: float) -> list[Effect]:
         if not self._config.reads(router_alert=read.router_alert):
@@ -336,7 +335,7 @@ class SnoopingSwitch:
         if of_querier or not self._config.elected_querier_only:
             if self._config.learn_router_from_zero or not source.is_unspecified:
                 until_s = moment(now, self._config.router_port_interval_s)
-                cause = Cause(kind=CauseKind.QUERY, address=str(source))
+                cause = caused_by(CauseKind.QUERY, source)
                 effects += self._routers.learn(port, until_s, cause)
             if self._querier is None:
                 effects += self._election.hear(source, port, now)
@@ -359,7 +358,7 @@ class SnoopingSwitch:
         if source.is_unspecified and not self._config.learn_router_from_zero:
             return []
         until_s = moment(now, self._config.router_port_interval_s)
-        cause = Cause(kind=CauseKind.QUERY, address=str(source))
+        cause = caused_by(CauseKind.QUERY, source)
         return [*self._routers.learn(port, until_s, cause), *self._settle(now)]
 
     def _hear_pim(self, port: str, frame: bytes, now: float) -> list[Effect]:
@@ -377,7 +376,7 @@ class SnoopingSwitch:
             return []
         if hello is None or not self._config.dialect.speaks(hello.source):
             return []
-        cause = Cause(kind=CauseKind.PIM_HELLO, address=str(hello.source))
+        cause = caused_by(CauseKind.PIM_HELLO, hello.source)
         effects: list[Effect] = []
         if self._config.ignores_hold_time:
             until_s = moment(now, self._config.router_port_interval_s)
@@ -386,7 +385,7 @@ class SnoopingSwitch:
             until_s = now + hello.hold_time_s
             effects += self._routers.learn_neighbour(port, hello.source, until_s, cause)
         else:
-            goodbye = Cause(kind=CauseKind.PIM_GOODBYE, address=str(hello.source))
+            goodbye = caused_by(CauseKind.PIM_GOODBYE, hello.source)
             effects += self._routers.forget_neighbour(port, hello.source, goodbye)
         return effects + self._settle(now)
 

@@ -133,7 +133,7 @@ class TotemNode:
 
     def next_deadline(self) -> float | None:
         """Return when ``tick`` has something to do."""
-        return min(self._timers.values(), default=None)
+        return min(self._timers.values()) if self._timers else None
 
     def _effects_of(self, now: float) -> list[Effect]:
         """Take what the node has sent to itself, and return all that was done."""
