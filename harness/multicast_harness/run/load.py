@@ -11,11 +11,14 @@ import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
+from multicast_harness.backends.priority import may_go_first
 from multicast_harness.plan.corosync import PlanCorosync
 from multicast_harness.plan.model import Cast, Plan
 
 LABS_PER_CORE = 12
 """Labs in flight for each core, whatever the load says."""
+LABS_PER_CORE_AHEAD = 20
+"""The same where labs go before other programs, so that building and judging one makes no other late."""
 BUSY_SHARE = 0.75
 """No further lab starts while the cores are busier than this."""
 WINDOW_S = 0.05
@@ -88,7 +91,7 @@ def cores() -> int:
 
 def places() -> int:
     """Return how many small labs may run at once on this machine."""
-    return LABS_PER_CORE * cores()
+    return (LABS_PER_CORE_AHEAD if may_go_first() else LABS_PER_CORE) * cores()
 
 
 def deliveries_a_second(plan: Plan) -> float:

@@ -155,12 +155,13 @@ class Pool:
         if computes and not (request.hold or request.hold_failed):  # a lab that somebody uses has the file's
             request = replace(request, plan=replace(request.plan, speed=1.0))
         plan = request.plan
+        weight = load.places() // load.cores() if computes else load.weight(plan, request.backend)
         job = _Job(
             key=key,
             request=request,
             alone=not computes and (alone or load.wants_to_be_alone(plan)),
             computes=computes,
-            weight=min(load.LABS_PER_CORE if computes else load.weight(plan, request.backend), self._places),
+            weight=min(weight, self._places),
             expected_s=load.expected_real_s(plan),
             spoilt=spoilt,
         )

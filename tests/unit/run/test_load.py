@@ -5,6 +5,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
 from multicast_harness.plan.model import Plan
 from multicast_harness.run import load
 
@@ -46,3 +47,10 @@ def test_big_labs_have_the_machine_for_themselves(make_plan: Callable[..., Plan]
     assert load.wants_to_be_alone(much_traffic)
     assert load.weight(small) == 1 < load.weight(many_hosts) < load.weight(much_traffic)
     assert load.weight(small, "netns") == 1 < load.weight(small, "mininet")
+
+
+@pytest.mark.parametrize(("goes_first", "places"), [(True, 80), (False, 48)])
+def test_more_labs_fit_where_they_go_before_other_programs(monkeypatch, goes_first, places):
+    monkeypatch.setattr(load, "cores", lambda: 4)
+    monkeypatch.setattr(load, "may_go_first", lambda: goes_first)
+    assert load.places() == places
