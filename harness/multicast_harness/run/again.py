@@ -36,7 +36,7 @@ def again_if_spoilt(
     request: RunRequest, outcome: Outcome, earlier: Sequence[Outcome] = ()
 ) -> RunRequest | None:
     """Return the run that is to follow this one, which followed ``earlier`` ones; None if it counts."""
-    if request.backend == VIRTUAL:
+    if request.backend.partition(":")[0] == VIRTUAL:
         if not earlier or outcome.error is None or outcome.interrupted:
             return None
         first = earlier[0]  # that kernel does not work here: then as if there were none

@@ -70,6 +70,18 @@ def test_a_run_that_is_compared_is_compared_in_virtual_time_too(pool: Pool, make
     assert outcome.comparison is not None
 
 
+@pytest.mark.parametrize(
+    ("backend", "repeated"), [("fake", True), ("virtual", False), ("virtual:6.12", False)]
+)
+def test_a_run_in_virtual_time_would_be_the_same_again(
+    make_plan: MakePlan, backend: str, repeated: bool
+) -> None:
+    plan = make_plan("late")
+    outcome = Outcome(plan=plan, backend=backend, lost=True)
+
+    assert (again.again_if_spoilt(request_of(plan, backend=backend), outcome) is not None) is repeated
+
+
 def test_without_a_kernel_a_run_is_made_again_alone(
     pool: Pool, make_plan: MakePlan, seen: list[Event], monkeypatch: pytest.MonkeyPatch
 ) -> None:
