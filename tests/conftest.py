@@ -9,6 +9,7 @@ from __future__ import annotations
 import fcntl
 import os
 import signal
+import sys
 from collections import Counter
 from collections.abc import Callable, Generator
 from contextlib import suppress
@@ -129,3 +130,25 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     if found:
         words = ", ".join(f"{count} {value}" for value, count in found.most_common())
         terminalreporter.write_line(f"parity of lab and model: {words}")
+
+
+@pytest.fixture
+def lines_run():
+    """Calls something; returns its result and how many lines of Python it took, which no load changes."""
+
+    def counted(call):
+        lines = 0
+
+        def count(_frame, event, _argument):
+            nonlocal lines
+            lines += event == "line"
+            return count
+
+        before = sys.gettrace()
+        sys.settrace(count)
+        try:
+            return call(), lines
+        finally:
+            sys.settrace(before)
+
+    return counted

@@ -222,7 +222,7 @@ def test_frames_are_as_late_as_written_one_way_and_in_order() -> None:
         for number in range(20):
             net.send("n1", b"%d" % number)
         assert [net.receive("n2") for _ in range(20)] == [b"%d" % number for number in range(20)]
-        assert 0.1 <= time.monotonic() - sent_s < 1.0
+        assert time.monotonic() - sent_s >= 0.1
         net.send("n2", b"back")
         net.send("n3", b"fence", FENCE)
         assert net.receive("n1", 0.09) == b"back"

@@ -183,11 +183,11 @@ def test_the_labs_run_at_once_while_the_machine_is_idle(
 def test_exit_first_cancels_the_rest(pytester: pytest.Pytester, scenario: Scenario) -> None:
     scenario("a", "lost")
     scenario("b", "slow", speed=1)
-    began_s = time.monotonic()
 
     run(pytester, "-x").assert_outcomes(failed=1)
 
-    assert time.monotonic() - began_s < 8.0
+    for records in (pytester.path / ".harness").glob("b-*/run.jsonl"):
+        assert '"status":"complete"' not in records.read_text("utf-8")
     for log in (pytester.path / ".harness").glob("b-*/fake.log"):  # none, if it was cancelled before it began
         pid = int(log.read_text("ascii").split()[0])
         with pytest.raises(ProcessLookupError):

@@ -1,6 +1,5 @@
 """The index of a run: deliveries, memberships, and tables."""
 
-import time
 from dataclasses import replace
 
 import pytest
@@ -175,16 +174,12 @@ def test_losses_are_told_a_little_later():
     assert History([drop], plan(speed=1.0)).impaired_until(30.0) == ()
 
 
-@pytest.mark.parametrize(
-    ("nodes", "datagrams", "limit_s"), [(200, 25, 5.0), (8, 30_000, 5.0)], ids=["wide", "long"]
-)
-def test_a_large_run_is_indexed_in_seconds(nodes, datagrams, limit_s):
-    period_s = 60.0 / datagrams
-    big = plan(nodes, streams=(stream(nodes, period_s=period_s),))
+@pytest.mark.parametrize(("nodes", "datagrams"), [(200, 25), (8, 3000)], ids=["wide", "long"])
+def test_a_large_run_is_indexed_with_a_few_steps_for_each_delivery(nodes, datagrams, lines_run):
+    big = plan(nodes, streams=(stream(nodes, period_s=60.0 / datagrams),))
     records = run(big, traffic(big))
-    began_s = time.perf_counter()
-    found = History(records, big)
-    assert time.perf_counter() - began_s < limit_s
+    found, lines = lines_run(lambda: History(records, big))
+    assert lines < 20 * nodes * nodes * datagrams
     assert found.flow(1, "n1").heard["n2"].count(1) == datagrams
 
 

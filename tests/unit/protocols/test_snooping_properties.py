@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import time
 from dataclasses import replace
 from ipaddress import IPv4Address
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from multicast_harness.observations.causes import cause_of, sentence
@@ -130,9 +130,10 @@ def test_a_late_tick_ends_in_the_same_members_as_timely_ones(config, story):
     assert timely.switch.router_ports() == late.switch.router_ports()
 
 
-def test_a_refresh_costs_the_same_on_a_thousand_ports():
+@pytest.mark.parametrize("ports", [10, 1000])
+def test_a_refresh_costs_the_same_on_a_thousand_ports(ports, lines_run):
     """A busy switch hears a report from every port after each query."""
-    names = tuple(f"p{number}" for number in range(1000))
+    names = tuple(f"p{number}" for number in range(ports))
     switch = SnoopingSwitch(SnoopingConfig(static_router_ports=("p0",)), names)
     switch.start(0.0)
     frame = igmp.igmp_frame(
@@ -140,14 +141,15 @@ def test_a_refresh_costs_the_same_on_a_thousand_ports():
     )
     for port in names:
         switch.receive(port, frame, 0.0)
-    begun = time.perf_counter()
-    for round_ in range(1, 11):
+
+    def answer():
         for port in names:
-            effects = switch.receive(port, frame, round_ * 10.0)
-            assert not changes(effects)
+            assert not changes(switch.receive(port, frame, 10.0))
             switch.next_deadline()
-    assert (time.perf_counter() - begun) / 10_000 < 0.001
-    assert len(switch.members()) == 1000
+
+    _, lines = lines_run(answer)
+    assert lines < 400 * ports
+    assert len(switch.members()) == ports
 
 
 @given(configs)

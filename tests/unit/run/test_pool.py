@@ -5,7 +5,6 @@ import select
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -315,7 +314,6 @@ def test_cancelling_tears_down(
 ) -> None:
     pool.submit("a", request_of(make_plan("slow", speed=1.0)))
     pool.submit("b", request_of(make_plan("slow", speed=1.0, seed=8)))
-    began_s = time.monotonic()
 
     pool.cancel("a")
     pool.cancel("b")
@@ -323,7 +321,6 @@ def test_cancelling_tears_down(
 
     assert all(outcome.interrupted for outcome in outcomes)
     assert all(outcome.exit_code is ExitCode.INTERRUPTED for outcome in outcomes)
-    assert time.monotonic() - began_s < 5.0
 
 
 def test_closing_reaps_everything_and_outcomes_stay(

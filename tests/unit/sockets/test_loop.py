@@ -1,7 +1,6 @@
 """The lab's loop: order of timers, limits of waits, what is told of lateness."""
 
 import os
-import time
 
 import pytest
 from multicast_harness.errors import LabError
@@ -91,10 +90,11 @@ def test_a_readable_descriptor_is_served_while_waiting(loop):
 
 
 def test_a_wait_ends_at_its_limit_and_says_what_it_waited_for(loop):
-    began = time.monotonic()
+    later = []
+    loop.call_at(loop.now() + 60, lambda: later.append("fired"))
     with pytest.raises(LabError, match=r"waited 0\.02 s for sw1 to learn n1"):
         loop.wait_for(lambda: False, 0.02, lambda: "sw1 to learn n1")
-    assert time.monotonic() - began < 1
+    assert not later
 
 
 def test_a_turn_that_takes_longer_than_it_should_is_late_too(loop):
