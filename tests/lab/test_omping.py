@@ -171,17 +171,29 @@ def test_blocked_multicast_is_lost_and_unicast_is_not(stage):
             assert peer["multicast"]["loss"] == (1 if node == "n3" else 0), "only the deaf node loses"
 
 
+def _settled_multicast(process):
+    """Ask for summaries until no answer is on its way, which counts as lost; return the last of multicast."""
+    end_s = time.monotonic() + LIMIT_S
+    while True:
+        process.send(signal.SIGUSR1)
+        process.wait_for("\n\n", times=process.said.count("\n\n") + 2)
+        late = [line for line in process.said.splitlines() if "multicast, xmt/rcv" in line][-2:]
+        if all(" 0%)" in line for line in late) or time.monotonic() > end_s:
+            return late
+        process.wait_for("multicast, seq=", times=process.said.count("multicast, seq=") + 1)
+
+
 def test_multicast_that_comes_late_is_counted_from_its_first(stage):
     stage.flood_groups(on=False)
-    first, *others = stage.run_all("-F", "-i", "0.05", "-w", "0")
+    first, *others = stage.run_all("-F", "-i", "0.05", "-r", "0", "-w", "0")
     for address in ADDRESSES[1:]:
         first.wait_for(f"{address} :   unicast, seq=5,")
     stage.flood_groups(on=True)
     for address in ADDRESSES[1:]:
         first.wait_for(f"{address} : multicast, seq=", times=3)
+    late = _settled_multicast(first)
     first.send(signal.SIGINT)
     lines = first.ended()
-    late = [line for line in _summary(lines) if "multicast" in line and "xmt/rcv" in line]
     assert len(late) == 2
     for line in late:
         since = int(line.split("(seq>=")[1].split()[0])
@@ -202,7 +214,9 @@ def test_an_absent_node_never_answers(stage):
 
 
 def test_sigusr1_says_the_summary_and_sigint_ends_with_it(stage):
-    first, second = (stage.run(node, "-F", "-i", "0.05", *ADDRESSES[:2]) for node in NODES[:2])
+    """The first waits for a second SIGINT: its peer may take more than the usual second to ask again."""
+    first = stage.run("n1", "-F", "-i", "0.05", "-w", "-1", *ADDRESSES[:2])
+    second = stage.run("n2", "-F", "-i", "0.05", *ADDRESSES[:2])
     first.wait_for("multicast, seq=1,")
     second.wait_for("multicast, seq=1,")
     first.send(signal.SIGUSR1)
@@ -210,6 +224,7 @@ def test_sigusr1_says_the_summary_and_sigint_ends_with_it(stage):
     first.send(signal.SIGINT)
     first.wait_for("multicast, xmt/rcv/%loss", times=2)
     second.wait_for(f"{ADDRESSES[0]} : server told us to stop")
+    first.send(signal.SIGINT)
     first.ended()
     second.ended()
 
