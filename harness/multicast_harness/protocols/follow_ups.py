@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from multicast_harness.protocols.deadlines import Deadlines
+from multicast_harness.protocols.deadlines import Deadlines, earliest
 from multicast_harness.wire.membership import Address
 
 Key = tuple[Address, str]
@@ -103,7 +103,7 @@ class FollowUps:
     def next_deadline(self) -> float | None:
         """When the next query is due."""
         moments = (self._sources_due.next(), self._groups_due.next())
-        return min((at_s for at_s in moments if at_s is not None), default=None)
+        return earliest(*moments)
 
     def keep_ports(self, ports: Iterable[str]) -> None:
         """End the rounds on all other ports."""

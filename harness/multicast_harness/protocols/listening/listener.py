@@ -10,6 +10,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
+from multicast_harness.protocols.deadlines import earliest
 from multicast_harness.protocols.dialect import Dialect, of_the_link
 from multicast_harness.protocols.listening.events import DamagedHeard, Event, RouterHeard
 from multicast_harness.protocols.listening.frames import Damaged, Datagram, Frame, Vlans, read
@@ -127,7 +128,7 @@ class Listener:
         """When ``tick`` has something to tell, unless a frame changes that."""
         moments = [self._members.next_deadline()]
         moments += [network.next_deadline() for network in self._networks.values()]
-        return min((moment for moment in moments if moment is not None), default=None)
+        return earliest(*moments)
 
     # --- out ----------------------------------------------------------------------------------------------
 

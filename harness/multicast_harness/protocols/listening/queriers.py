@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from multicast_harness.protocols.deadlines import earliest
 from multicast_harness.protocols.dialect import Dialect
 from multicast_harness.protocols.election import Election
 from multicast_harness.protocols.listening.events import Event, NobodyAsks, QuerierChanged, QueryHeard
@@ -118,7 +119,7 @@ class Queriers:
     def next_deadline(self) -> float | None:
         """When ``tick`` has something to do."""
         moments = (self._missed_at_s, self._election.next_deadline())
-        return min((moment for moment in moments if moment is not None), default=None)
+        return earliest(*moments)
 
     def queriers(self) -> tuple[HeardQuerier, ...]:
         """Everybody who asked, in the order of their first queries."""
