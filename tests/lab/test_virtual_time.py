@@ -91,7 +91,7 @@ def test_records_and_captures_are_the_same_whatever_ran_before(tmp_path, text, s
             )
             pool.submit(str(number), request)
             folder = pool.wait(str(number)).folder
-            left = ((folder / RECORDS).read_text().splitlines(), (folder / f"{switch}-p1.pcap").read_bytes())
+            left = ((folder / RECORDS).read_bytes().split(b"\n"), (folder / f"{switch}-p1.pcap").read_bytes())
             records, capture = seen.setdefault(seed, left)
             assert left[0] == records, f"run {number}"
             assert left[1] == capture, f"run {number}"

@@ -174,7 +174,7 @@ def test_losses_are_told_a_little_later():
     assert History([drop], plan(speed=1.0)).impaired_until(30.0) == ()
 
 
-@pytest.mark.parametrize(("nodes", "datagrams"), [(200, 25), (8, 3000)], ids=["wide", "long"])
+@pytest.mark.parametrize(("nodes", "datagrams"), [(200, 25), (8, 30_000)], ids=["wide", "long"])
 def test_a_large_run_is_indexed_with_a_few_steps_for_each_delivery(nodes, datagrams, lines_run):
     big = plan(nodes, streams=(stream(nodes, period_s=60.0 / datagrams),))
     records = run(big, traffic(big))

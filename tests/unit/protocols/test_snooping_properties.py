@@ -143,12 +143,13 @@ def test_a_refresh_costs_the_same_on_a_thousand_ports(ports, lines_run):
         switch.receive(port, frame, 0.0)
 
     def answer():
-        for port in names:
-            assert not changes(switch.receive(port, frame, 10.0))
-            switch.next_deadline()
+        for round_ in range(1, 11):
+            for port in names:
+                assert not changes(switch.receive(port, frame, round_ * 10.0))
+                switch.next_deadline()
 
     _, lines = lines_run(answer)
-    assert lines < 400 * ports
+    assert lines / 10 < 400 * ports
     assert len(switch.members()) == ports
 
 
