@@ -17,7 +17,8 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
-from multicast_harness.analysis.observations.causes import cause_of, sentence
+from multicast_harness.analysis.observations._stored_causes import stored_sentence
+from multicast_harness.analysis.observations.causes import cause_of
 from multicast_harness.analysis.observations.model import (
     Acted,
     Arrived,
@@ -75,13 +76,13 @@ _BINARY: int = getattr(os, "O_BINARY", 0)
 """Keeps Windows from translating line endings."""
 
 
-def _in_words(value: object) -> str:
+def _encode_cause(value: object) -> str:
     if isinstance(value, Cause):
-        return sentence(value)
+        return stored_sentence(value)
     raise TypeError(f"cannot be written: {value!r}")
 
 
-_ENCODE = json.JSONEncoder(separators=(",", ":"), check_circular=False, default=_in_words).encode
+_ENCODE = json.JSONEncoder(separators=(",", ":"), check_circular=False, default=_encode_cause).encode
 _DECODE = json.JSONDecoder().decode
 
 

@@ -1,7 +1,11 @@
-"""Causes and their sentences: run folders of any age keep their meaning."""
+"""Causes are stored in a fixed wording, which is independent of the wording shown to users."""
+
+import json
 
 import pytest
 from multicast_harness.analysis.observations.causes import after_colon, cause_of, in_brackets, sentence
+from multicast_harness.analysis.observations.model import Mode
+from multicast_harness.analysis.observations.record import Recorder, read
 from multicast_harness.net.protocols.causes import NO_CAUSE, UNEXPLAINED, Cause, CauseKind
 
 HOST, ROUTER6 = "10.77.0.3", "fe80::9"
@@ -54,7 +58,68 @@ FORMAT_1 = {
     "told by Open vSwitch": Cause(kind=CauseKind.READ_FROM_OPEN_VSWITCH),
     "": NO_CAUSE,
 }
-"""The sentences of run folders of format 1. They stay here whatever today's sentences are."""
+"""The sentences in run folders of format 1. Do not change them when the displayed wording changes."""
+
+RELEASED = {
+    "aged out: no query for the router port interval": CauseKind.ROUTER_PORT_AGED,
+    "aged out: no report for the membership interval": CauseKind.MEMBER_AGED,
+    "configured": CauseKind.CONFIGURED,
+    "left: no member answered after the leave": CauseKind.LEAVE_UNANSWERED,
+    "no router port is known: unregistered groups flood": CauseKind.NO_ROUTER_PORT_KNOWN,
+    "port p1 down": CauseKind.PORT_DOWN,
+    "port p2 down": CauseKind.PORT_DOWN,
+    "port p3 down": CauseKind.PORT_DOWN,
+    "querier started": CauseKind.QUERIER_STARTED,
+    "query from 10.77.0.3": CauseKind.QUERY,
+    "query from 10.77.254.1": CauseKind.QUERY,
+    "query from 10.77.255.1": CauseKind.QUERY,
+    "query from 10.77.255.2": CauseKind.QUERY,
+    "report from 0.0.0.0": CauseKind.REPORT,
+    "report from 10.77.0.1": CauseKind.REPORT,
+    "report from 10.77.0.2": CauseKind.REPORT,
+    "report from 10.77.0.3": CauseKind.REPORT,
+    "report from 10.77.0.4": CauseKind.REPORT,
+    "report from 10.77.0.5": CauseKind.REPORT,
+    "report from 10.77.0.6": CauseKind.REPORT,
+    "report from 10.77.0.7": CauseKind.REPORT,
+    "report from 10.77.0.8": CauseKind.REPORT,
+    "report from fe80::ff:fe00:1": CauseKind.REPORT,
+    "report from fe80::ff:fe00:2": CauseKind.REPORT,
+    "report from fe80::ff:fe00:3": CauseKind.REPORT,
+    "report from fe80::ff:fe00:4": CauseKind.REPORT,
+    "snooping is off": CauseKind.SNOOPING_OFF,
+    "switch started": CauseKind.SWITCH_STARTED,
+    "there is a router port": CauseKind.ROUTER_PORT_KNOWN,
+    "told by the kernel's bridge": CauseKind.READ_FROM_LINUX_BRIDGE,
+}
+"""Every distinct cause in a sample of run folders written by releases 89a22f3 and e6dbee6."""
+
+
+@pytest.mark.parametrize(("text", "kind"), RELEASED.items())
+def test_causes_in_released_run_folders_are_parsed(tmp_path, text, kind):
+    line = {"t": "table", "at_s": 1.0, "switch": "sw1", "table": "member", "present": True, "cause": text}
+    (tmp_path / "run.jsonl").write_text(f"{json.dumps(line)}\n", encoding="ascii")
+
+    (record,) = read(tmp_path)
+
+    assert record.cause.kind is kind
+
+
+@pytest.mark.parametrize(("text", "cause"), FORMAT_1.items())
+def test_causes_are_written_in_the_wording_of_format_1(tmp_path, text, cause):
+    file = tmp_path / "run.jsonl"
+    with Recorder(file) as recorder:
+        recorder.write(Mode(at_s=0.0, switch="sw1", snooping=True, unregistered="flood", cause=cause))
+
+    assert json.loads(file.read_text(encoding="ascii"))["cause"] == text
+
+
+def test_a_stored_cause_is_displayed_in_the_current_wording():
+    cause = cause_of("more groups than the table holds: snooping is off")
+    displayed = "the group table overflowed, which disabled snooping"
+
+    assert sentence(cause) == displayed
+    assert (after_colon(cause), in_brackets(cause)) == (f": {displayed}", f" ({displayed})")
 
 
 @pytest.mark.parametrize(("text", "cause"), FORMAT_1.items())
