@@ -15,6 +15,8 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from typing import NoReturn
 
+from multicast_harness.engine.control._signals import HANDED_ON as HANDED_ON  # noqa: PLC0414  re-exported
+from multicast_harness.engine.control._signals import available_signals
 from multicast_harness.engine.control.messages import KERNEL
 from multicast_harness.errors import HostError
 from multicast_harness.net.sockets import system_calls as kernel
@@ -24,13 +26,7 @@ NOT_FOUND, NOT_EXECUTABLE = 127, 126
 _BY_SIGNAL = 128
 
 
-def _signals(*names: str) -> tuple[signal.Signals, ...]:
-    """Return those of the named signals that exist. Windows lacks most, but imports this module for help."""
-    return tuple(signal.Signals[name] for name in names if hasattr(signal, name))
-
-
-HANDED_ON = _signals("SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGCONT")
-_WAITED_FOR = frozenset({*_signals("SIGCHLD", "SIGTSTP"), *HANDED_ON})
+_WAITED_FOR = frozenset({*available_signals("SIGCHLD", "SIGTSTP"), *HANDED_ON})
 _KINDS = {
     "user": kernel.CLONE_NEWUSER,
     "pid": kernel.CLONE_NEWPID,

@@ -17,8 +17,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
+from multicast_harness.engine.control._signals import HANDED_ON
 from multicast_harness.engine.control.frames import AT_ONCE, CHUNK, Frames, Kind, Signals, Size, Wanted, ready
-from multicast_harness.engine.control.local_exec import HANDED_ON
 
 _LOST = 128 + signal.SIGKILL
 """The exit status of a program that is terminated together with its lab."""

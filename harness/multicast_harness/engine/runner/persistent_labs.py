@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import select
 import time
-from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -14,19 +13,18 @@ from multicast_harness.analysis.observations.model import Phase, Record
 from multicast_harness.engine.common.base import Backend, Keep, Options
 from multicast_harness.engine.control import addresses
 from multicast_harness.engine.runner import backends
+from multicast_harness.engine.runner._keep_running import name_of as name_of  # noqa: PLC0414  re-exported
+from multicast_harness.engine.runner._keep_running import of_run as of_run  # noqa: PLC0414  re-exported
 from multicast_harness.engine.runner.events import Entered, Finished, Held, Listen
 from multicast_harness.engine.runner.limit_locations import refuse
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.pool import GRACE_A_HOST_S, GRACE_S
 from multicast_harness.engine.runner.recorder import HOLD_PHASE
-from multicast_harness.engine.runner.retry import is_final
-from multicast_harness.engine.runner.session import RunRequest
 from multicast_harness.engine.runner.workers import Lab, Worker, check_host, outlive_parent
-from multicast_harness.errors import ExitCode, HarnessError, LabError
+from multicast_harness.errors import HarnessError, LabError
 from multicast_harness.net.sockets.system_calls import memfd_create
 from multicast_harness.plan.live_steps import LiveScenario
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import load
 
 _LOOKS_EVERY_S = 1.0
 
@@ -156,37 +154,3 @@ def _reap(worker: Worker, log: int, when: str) -> LabError:
     how = worker.reap()
     said = os.pread(log, 1 << 16, 0).decode(errors="replace").strip()
     return LabError(f"the lab's process ended{when}: {how}\n{said}".strip())
-
-
-def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> Keep | None:
-    """Return the settings for keeping a lab after its run. ``outcome`` is called to get the run's result.
-
-    Return None if the scenario file no longer matches the plan, because further steps could not be
-    interpreted.
-    """
-    plan = request.plan
-    try:
-        scenario = LiveScenario(variant=load(plan.file).variant(plan.variant), at_rest=False)
-        now = scenario.plan()
-    except (HarnessError, KeyError):
-        return None
-    if (now.hosts, now.switches, now.links) != (plan.hosts, plan.switches, plan.links):
-        return None
-
-    def is_wanted() -> bool:
-        """Return whether the lab is kept unconditionally, or has failed and will not be retried."""
-        if request.hold:
-            return True
-        found = outcome()
-        if found.exit_code is not ExitCode.FAILED or not is_final(request, found):
-            return False
-        outlive_parent()
-        return True
-
-    name, address = addresses.claim(name_of(plan))
-    return Keep(name=name, address=address, scenario=scenario, wanted=is_wanted)
-
-
-def name_of(plan: Plan) -> str:
-    """Return the default name of a plan's lab, derived from its scenario file."""
-    return addresses.as_name(plan.file.name.removesuffix(".scenario.yaml"))

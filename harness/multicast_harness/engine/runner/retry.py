@@ -14,9 +14,9 @@ from dataclasses import replace
 from multicast_harness.analysis.comparison.model import Agreement
 from multicast_harness.analysis.verdicts.judge import Status
 from multicast_harness.engine.runner import load
+from multicast_harness.engine.runner._request import RunRequest
 from multicast_harness.engine.runner.backends import DEFAULT, VIRTUAL, create
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.session import RunRequest
 from multicast_harness.errors import ExitCode, HarnessError
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import Made

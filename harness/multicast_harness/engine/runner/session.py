@@ -10,19 +10,19 @@ from __future__ import annotations
 import shutil
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from importlib import import_module
-from pathlib import Path
 
 from multicast_harness._files import write_atomically
 from multicast_harness.analysis.observations.model import Record
 from multicast_harness.analysis.observations.record import Recorder
 from multicast_harness.engine.common.base import Backend, Options
 from multicast_harness.engine.runner import backends, plan_file
+from multicast_harness.engine.runner._request import RunRequest as RunRequest  # noqa: PLC0414  re-exported
 from multicast_harness.engine.runner._scenario_copy import scenario_copy
 from multicast_harness.engine.runner.backends import MODEL, create
 from multicast_harness.engine.runner.events import Entered, Listen, ignore
-from multicast_harness.engine.runner.folder import DEFAULT_PARENT, RunFolder, claim, name_of, origin_of
+from multicast_harness.engine.runner.folder import RunFolder, claim, name_of, origin_of
 from multicast_harness.engine.runner.limit_locations import refuse
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.recorder import Watch
@@ -34,30 +34,6 @@ JUDGE_PHASE = "judge"
 """The CPU-bound phase after teardown, in which the records are evaluated and compared."""
 
 _Run = tuple[Outcome, Sequence[Record]]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class RunRequest:
-    """The parameters of a run.
-
-    ``captures`` contains (switch, port) pairs. ``suffix`` is appended to the folder name of a retry.
-
-    ``hold`` keeps the lab running until it is interrupted. ``hold_failed`` keeps it only if the run failed,
-    in which case the lab outlives the requesting process.
-
-    ``compare`` names a simulated backend that runs the same plan for comparison. ``compare_leads`` makes that
-    run the primary one for evaluation and reporting.
-    """
-
-    plan: Plan
-    backend: str
-    parent: Path = DEFAULT_PARENT
-    captures: tuple[tuple[str, str], ...] = ()
-    hold: bool = False
-    hold_failed: bool = False
-    suffix: str = ""
-    compare: str = ""
-    compare_leads: bool = False
 
 
 def two(backend: str, compare: str) -> tuple[str, str, bool]:
@@ -163,7 +139,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
                 began_s=began_s,
             )
             if options.hold and not backend.virtual:
-                from multicast_harness.engine.runner.persistent_labs import of_run  # noqa: PLC0415  few labs are kept
+                from multicast_harness.engine.runner._keep_running import of_run  # noqa: PLC0415  rarely needed
 
                 keep = of_run(request, watch.outcome_so_far)
                 options = replace(options, hold=request.hold or keep is not None, keep=keep)

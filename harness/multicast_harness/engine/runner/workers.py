@@ -27,6 +27,7 @@ from typing import NoReturn
 
 from multicast_harness.diagnostics.tools import streams
 from multicast_harness.engine.common.base import Backend
+from multicast_harness.engine.runner._detach import outlive_parent as outlive_parent  # noqa: PLC0414  re-exported
 from multicast_harness.engine.runner.events import Event, Finished, Listen, Progress
 from multicast_harness.engine.runner.folder import RunFolder
 from multicast_harness.engine.runner.session import RunRequest, carry_out
@@ -191,12 +192,6 @@ def die_with_parent(parent: int) -> None:
     end_with_parent(signal.SIGKILL)
     if os.getppid() != parent:
         os._exit(_CRASHED)
-
-
-def outlive_parent() -> None:
-    """Let this lab process keep running after its parent and terminal are gone."""
-    end_with_parent(0)
-    signal.signal(signal.SIGHUP, signal.SIG_IGN)
 
 
 def _let_go_of_all_but(kept: tuple[int, ...]) -> None:

@@ -1,0 +1,50 @@
+"""Decide whether a lab is left running after its run, and reserve a name for it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from multicast_harness.engine.common.base import Keep
+from multicast_harness.engine.control import addresses
+from multicast_harness.engine.runner._detach import outlive_parent
+from multicast_harness.engine.runner._request import RunRequest
+from multicast_harness.engine.runner.outcome import Outcome
+from multicast_harness.engine.runner.retry import is_final
+from multicast_harness.errors import ExitCode, HarnessError
+from multicast_harness.plan.live_steps import LiveScenario
+from multicast_harness.plan.types.model import Plan
+from multicast_harness.scenario.loader import load
+
+
+def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> Keep | None:
+    """Return the settings for keeping a lab after its run. ``outcome`` is called to get the run's result.
+
+    Return None if the scenario file no longer matches the plan, because further steps could not be
+    interpreted.
+    """
+    plan = request.plan
+    try:
+        scenario = LiveScenario(variant=load(plan.file).variant(plan.variant), at_rest=False)
+        now = scenario.plan()
+    except (HarnessError, KeyError):
+        return None
+    if (now.hosts, now.switches, now.links) != (plan.hosts, plan.switches, plan.links):
+        return None
+
+    def is_wanted() -> bool:
+        """Return whether the lab is kept unconditionally, or has failed and will not be retried."""
+        if request.hold:
+            return True
+        found = outcome()
+        if found.exit_code is not ExitCode.FAILED or not is_final(request, found):
+            return False
+        outlive_parent()
+        return True
+
+    name, address = addresses.claim(name_of(plan))
+    return Keep(name=name, address=address, scenario=scenario, wanted=is_wanted)
+
+
+def name_of(plan: Plan) -> str:
+    """Return the default name of a plan's lab, derived from its scenario file."""
+    return addresses.as_name(plan.file.name.removesuffix(".scenario.yaml"))

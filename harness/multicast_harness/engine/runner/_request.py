@@ -1,0 +1,33 @@
+"""The parameters of a run, shared by the session, the pool and the retry policy."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness.engine.runner.folder import DEFAULT_PARENT
+from multicast_harness.plan.types.model import Plan
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RunRequest:
+    """The parameters of a run.
+
+    ``captures`` contains (switch, port) pairs. ``suffix`` is appended to the folder name of a retry.
+
+    ``hold`` keeps the lab running until it is interrupted. ``hold_failed`` keeps it only if the run failed,
+    in which case the lab outlives the requesting process.
+
+    ``compare`` names a simulated backend that runs the same plan for comparison. ``compare_leads`` makes that
+    run the primary one for evaluation and reporting.
+    """
+
+    plan: Plan
+    backend: str
+    parent: Path = DEFAULT_PARENT
+    captures: tuple[tuple[str, str], ...] = ()
+    hold: bool = False
+    hold_failed: bool = False
+    suffix: str = ""
+    compare: str = ""
+    compare_leads: bool = False
