@@ -13,7 +13,7 @@ from multicast_harness.engine.runner.events import Event, Queued
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.pool import Pool
 from multicast_harness.engine.runner.retry import again_if_spoilt, is_final
-from multicast_harness.engine.runner.session import RunRequest
+from multicast_harness.engine.runner.session import RunRequest, run_plan
 from multicast_harness.errors import LabError
 from multicast_harness.plan.types.model import Plan
 
@@ -149,3 +149,15 @@ def test_a_run_that_was_asked_for_in_virtual_time_counts(make_plan: MakePlan) ->
     unsure = Outcome(plan=plan, backend="virtual", status=Status.PASSED, lost=True)
 
     assert again_if_spoilt(request_of(plan, backend="virtual"), unsure) is None
+
+
+def test_a_failed_run_is_retried_only_if_the_host_disturbed_it(make_plan: MakePlan) -> None:
+    request = request_of(make_plan("lost"))
+    failed = run_plan(request)
+    assert (failed.status, failed.impairments) == (Status.FAILED, "")
+    disturbed = replace(failed, impairments="this host was delayed by 10 ms")
+
+    assert again_if_spoilt(request, failed) is None
+    assert is_final(request, failed)
+    assert again_if_spoilt(request, disturbed) is not None
+    assert not is_final(request, disturbed)
