@@ -1,6 +1,35 @@
-"""Simulate, diagnose and fix multicast faults in cluster networks."""
+"""Simulate, diagnose and fix multicast faults in cluster networks.
+
+The names in ``__all__`` are the public API. They are imported on first use, because every command and every
+lab process imports this package.
+"""
 
 __version__ = "0.2.0"
+
+_EXPORTED_FROM = {
+    "engine.common.base": ("Backend",),
+    "engine.netns": ("NetnsBackend",),
+    "engine.netns.links.wiring": ("Wiring",),
+    "engine.runner.backends": ("register",),
+    "engine.runner.outcome": ("Outcome",),
+    "engine.runner.predict": ("predict",),
+    "errors": ("ExitCode", "HarnessError", "HostError", "LabError", "ScenarioError"),
+    "plan.build": ("build", "build_all"),
+    "plan.types.model": ("Plan",),
+    "scenario.loader": ("load",),
+}
+
+__all__ = [name for names in _EXPORTED_FROM.values() for name in names]
+
+
+def __getattr__(name: str) -> object:
+    from importlib import import_module  # noqa: PLC0415
+
+    for module, names in _EXPORTED_FROM.items():
+        if name in names:
+            return getattr(import_module(f"{__name__}.{module}"), name)
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
 
 try:
     from multicast_harness._compat import add_finder as _add_finder

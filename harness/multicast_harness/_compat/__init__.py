@@ -3,7 +3,9 @@
 Release 89a22f3 called the package ``harness``, and modules have moved since release e6dbee6. The import
 finder in this module redirects both kinds of old path, using the tables in ``_modules``. An import of
 ``harness.*`` also restores the functions, classes, methods and parameters of that release, using the tables
-in ``_names`` and the adapters that they refer to. No code outside this package uses an old name.
+in ``_names`` and the adapters that they refer to. Names that have changed since release e6dbee6 are listed
+in ``_renamed``, and are added to their module as soon as it is loaded, whichever path imported it. No code
+outside this package uses an old name.
 
 The root package adds the finder, and so does a ``.pth`` file, which makes ``import harness`` work on its
 own. Every start of Python therefore runs this module, so it imports nothing until an old path is requested.
@@ -51,6 +53,10 @@ class _Finder:
             return None  # The parent is an unrelated package that is also called "harness".
         found = self.find_unredirected(name, path, target)
         if found is not None and not _is_bare_directory(found):
+            if top == NEW and not below.startswith("_compat"):
+                from multicast_harness._compat._aliases import add_aliases_on_load  # noqa: PLC0415
+
+                add_aliases_on_load(found)
             return found
         from multicast_harness._compat._redirect import redirect  # noqa: PLC0415
 
@@ -82,9 +88,9 @@ def _is_bare_directory(spec: "ModuleSpec") -> bool:
 
 
 def add_finder() -> None:
-    """Add the import finder, unless it is already present."""
-    if all(type(finder).__module__ != __name__ for finder in sys.meta_path):
-        sys.meta_path.insert(0, _Finder())
+    """Make the import finder the first one, ahead of hooks such as pytest's that load modules themselves."""
+    others = [finder for finder in sys.meta_path if type(finder).__module__ != __name__]
+    sys.meta_path[:] = [_Finder(), *others]
 
 
 def install() -> None:

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import socket
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import cast
 
 from multicast_harness._compat._records import message, mode_of, table_line
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.timeline import Timeline
+from multicast_harness.engine.netns.links import relayed_links
+from multicast_harness.engine.netns.links.cabling import LONGEST_MTU, InnerEnd
 from multicast_harness.engine.netns.linux.host_ipv6 import HostIPv6, write_settings
+from multicast_harness.engine.netns.linux.messages import VethEnd, new_veth
+from multicast_harness.engine.netns.linux.namespaces import create_namespace, inside, quiet_namespace
 from multicast_harness.engine.netns.linux.sockets import INTERFACE_INDEX
 from multicast_harness.engine.netns.linux.sockets import change_membership as change_membership_via
 from multicast_harness.engine.netns.network.devices import Devices
@@ -34,6 +38,29 @@ class Actor:
     def act(self, action: Action) -> None:
         """Record an action and carry it out."""
         self._timeline.carry_out(action, max(0.0, self._clock.now() - action.at_s))
+
+
+class CutCables(relayed_links.CutCables):
+    """A relay namespace that creates its own links, with interface indexes from ``first_index`` upwards."""
+
+    def __init__(self, first_index: int) -> None:
+        self._first_index = first_index
+        self._plugged: dict[tuple[str, str], InnerEnd] = {}
+        super().__init__(create_namespace(), self._plugged)
+        with inside(self.fd):
+            quiet_namespace()
+
+    def plug(self, ends: Mapping[tuple[str, str], tuple[VethEnd, int, bool]]) -> None:
+        """Create a link between two ends, each given as (interface, namespace, whether it is set up)."""
+        number = len(self._plugged) // 2
+        index = self._first_index + 2 * number
+        halves = list(ends.items())
+        for side, (outer, (veth, namespace, _)) in enumerate(halves):
+            _, (_, _, far_up) = halves[1 - side]
+            mac = f"02:cc:00:{number >> 8:02x}:{number & 255:02x}:0{side}"
+            inner = VethEnd(index=index + side, name=f"c{number}{'ab'[side]}", mac=mac, mtu=LONGEST_MTU)
+            self._socket.request((new_veth(inner, 0, veth, namespace, up=far_up),), f"link at {outer}")
+            self._plugged[outer] = InnerEnd(name=inner.name, index=inner.index, peer_index=index + 1 - side)
 
 
 class Journal(LabJournal):

@@ -14,7 +14,8 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.backends.model.ways": {"Ways": "multicast_harness._compat._model:Ways"},
     "harness.backends.netns.actions": {"Actor": "multicast_harness._compat._lab:Actor"},
     "harness.backends.netns.cut_cables": {
-        "LONGEST_MTU": "multicast_harness.engine.netns.links.cabling:LONGEST_MTU"
+        "CutCables": "multicast_harness._compat._lab:CutCables",
+        "LONGEST_MTU": "multicast_harness.engine.netns.links.cabling:LONGEST_MTU",
     },
     "harness.backends.netns.fabric": {"MAX_PORTS": "multicast_harness.engine.netns.links.cabling:MAX_PORTS"},
     "harness.backends.netns.forwarding": {
@@ -38,7 +39,12 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
         "CLONE_NEWNS": "multicast_harness.net.sockets.system_calls:CLONE_NEWNS",
         "CLONE_NEWUSER": "multicast_harness.net.sockets.system_calls:CLONE_NEWUSER",
     },
-    "harness.backends.netns.nft": {"read_elements": "multicast_harness._compat._netlink:read_elements"},
+    "harness.backends.netns.nft": {
+        "expression": "multicast_harness._compat._netlink:expression",
+        "message": "multicast_harness._compat._netlink:pyroute2_message",
+        "read_elements": "multicast_harness._compat._netlink:read_elements",
+        "value": "multicast_harness._compat._netlink:value",
+    },
     "harness.backends.netns.sockets": {
         "change_membership": "multicast_harness._compat._lab:change_membership"
     },
@@ -190,7 +196,9 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
 SEPARATE_MODULES = frozenset(
     {
         "harness.backends.model.journal",
+        "harness.backends.netns.cut_cables",
         "harness.backends.netns.journal",
+        "harness.backends.netns.nft",
         "harness.backends.netns.sockets",
         "harness.cli.asmping",
         "harness.cli.listen",

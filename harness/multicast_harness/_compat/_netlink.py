@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import errno
 import struct
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import asdict, dataclass
 from ipaddress import ip_address
+from typing import Any
 
-from pyroute2.netlink.nfnetlink.nftsocket import NFT_MSG_GETSETELEM, nft_set_elem_list_msg
+from pyroute2.netlink.nfnetlink.nftsocket import NFT_MSG_GETSETELEM, nft_rule_msg, nft_set_elem_list_msg
 
 from multicast_harness.engine.netns.linux.link_states import LinkState as CurrentLinkState
 from multicast_harness.engine.netns.linux.link_states import link_state as current_link_state
 from multicast_harness.engine.netns.linux.netlink import HEADER, NLM_F_DUMP, NetlinkSocket, RefusedError
 from multicast_harness.engine.netns.linux.netlink import attributes as parse_attributes
-from multicast_harness.engine.netns.linux.nft import NFPROTO_BRIDGE, attributes, message
+from multicast_harness.engine.netns.linux.nft import NFPROTO_BRIDGE, attribute, attributes, message
 from multicast_harness.engine.netns.switches.data_plane import TABLE, DataPlane
 from multicast_harness.engine.netns.switches.forwarding import LAYERS, Entry, Layer, SetName
 from multicast_harness.net.protocols.dialect import Dialect
@@ -25,6 +26,9 @@ from multicast_harness.net.wire.membership import Address
 _IFINFOMSG_SIZE = 16
 _IFLA_STATS64 = 23
 _IFNAMSIZ = 16
+_NFT_HEADER_SIZE = 20
+_ATTRIBUTE_HEADER_SIZE = 4
+_NFTA_RULE_EXPRESSIONS = 4
 _COUNTERS = ("rx_packets", "tx_packets", "rx_bytes", "tx_bytes")
 
 
@@ -60,6 +64,43 @@ class Mode:
     def settings(self) -> ForwardingSettings:
         """The fields in the form that current functions read."""
         return ForwardingSettings(lookup=self.lookup, source_filtering=self.source_filtering)
+
+
+def value(data: bytes) -> dict[str, Any]:
+    """Wrap bytes as the data of an expression, in pyroute2's notation."""
+    return {"attrs": [("NFTA_DATA_VALUE", data)]}
+
+
+def expression(name: str, *values: tuple[str, Any], prefix: str = "") -> bytes:
+    """Encode an expression from pyroute2's attribute names, given without ``NFTA_<prefix or name>_``."""
+    attrs = [(f"NFTA_{prefix or name.upper()}_{key}", item) for key, item in values]
+    element = {"attrs": [("NFTA_EXPR_NAME", name), ("NFTA_EXPR_DATA", {"attrs": attrs})]}
+    return _encode(nft_rule_msg, [("NFTA_RULE_EXPRESSIONS", [element])])[_ATTRIBUTE_HEADER_SIZE:]
+
+
+def pyroute2_message(
+    make: Callable[[], Any], kind: int, family: int, attrs: list[tuple[str, Any]], flags: int = 0
+) -> bytes:
+    """Encode an nftables message of the pyroute2 class ``make``. Expressions may already be encoded."""
+    body = b""
+    for name, item in attrs:
+        if name == "NFTA_RULE_EXPRESSIONS":
+            encoded = (
+                part if isinstance(part, bytes) else _encode(make, [(name, [part])])[_ATTRIBUTE_HEADER_SIZE:]
+                for part in item
+            )
+            body += attribute(_NFTA_RULE_EXPRESSIONS, b"".join(encoded))
+        else:
+            body += _encode(make, [(name, item)])
+    return message(kind, family, body, flags)
+
+
+def _encode(make: Callable[[], Any], attrs: list[tuple[str, Any]]) -> bytes:
+    """Encode attributes with pyroute2, and return them without the message header."""
+    encoder = make()
+    encoder["attrs"] = attrs
+    encoder.encode()
+    return bytes(encoder.data[_NFT_HEADER_SIZE:])
 
 
 def read_elements(socket: NetlinkSocket, family: int, table: str, set_name: str) -> list[bytes]:

@@ -185,5 +185,25 @@ def check_link_counters():
     )
 
 
+def check_nftables_in_the_notation_of_pyroute2():
+    from harness.backends.netns import nft
+    from pyroute2.netlink.nfnetlink.nftsocket import NFT_MSG_NEWRULE, nft_rule_msg
+
+    def decoded(message):
+        rule = nft_rule_msg(message)
+        rule.decode()
+        return rule["header"]["type"], rule["nfgen_family"], rule.dump()["attrs"]
+
+    rule = (
+        nft.expression("numgen", ("DREG", 1), ("MODULUS", 100), ("TYPE", 1), ("OFFSET", 0), prefix="NG"),
+        nft.expression("cmp", ("SREG", 1), ("OP", 0), ("DATA", nft.value(b"\x08\x00"))),
+    )
+    expected = decoded(nft.new_rule(7, "t", "c", (nft.random_below(100), nft.compare(b"\x08\x00"))))
+    assert "NFTA_NG_MODULUS" in str(expected)
+    assert decoded(nft.new_rule(7, "t", "c", rule)) == expected
+    attrs = [("NFTA_RULE_TABLE", "t"), ("NFTA_RULE_CHAIN", "c"), ("NFTA_RULE_EXPRESSIONS", list(rule))]
+    assert decoded(nft.message(make=nft_rule_msg, kind=NFT_MSG_NEWRULE, family=7, attrs=attrs)) == expected
+
+
 if __name__ == "__main__":
     globals()[sys.argv[1]]()

@@ -117,11 +117,14 @@ def test_an_import_error_in_the_current_module_is_not_hidden(python):
     assert "a_missing_dependency" in python("-c", "from multicast_harness.farm.field import broken")[-1]
 
 
-def test_current_paths_do_not_load_the_tables(python):
+def test_current_paths_do_not_load_the_tables_of_old_paths(python):
     code = (
         "import sys, multicast_harness.town.centre.hall; print(*(n for n in sys.modules if '_compat' in n))"
     )
-    assert python("-c", code) == ["multicast_harness._compat"]
+    (loaded,) = python("-c", code)
+    assert set(loaded.split()) == {
+        f"multicast_harness._compat{end}" for end in ("", "._aliases", "._renamed")
+    }
 
 
 def test_the_root_package_imports_without_the_compatibility_package(python, tmp_path):

@@ -1,0 +1,59 @@
+"""Add the names in ``_renamed`` to a current module when it is loaded.
+
+This cannot wait for an old import path, because a module that has not moved can return instances of a class
+whose methods were renamed.
+"""
+
+from __future__ import annotations
+
+from importlib.machinery import ModuleSpec
+from types import ModuleType
+from typing import Any
+
+from multicast_harness._compat._renamed import RENAMED_SINCE_E6DBEE6
+
+
+def add_aliases_on_load(spec: ModuleSpec) -> None:
+    """Wrap the loader of ``spec`` if its module has renamed attributes."""
+    if spec.name.partition(".")[2] in RENAMED_SINCE_E6DBEE6:
+        spec.loader = _AliasingLoader(spec)  # type: ignore[assignment]
+
+
+class _AliasingLoader:
+    """Run the real loader, and then add the module's aliases."""
+
+    def __init__(self, spec: ModuleSpec) -> None:
+        self._spec = spec
+        self._loader: Any = spec.loader
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self._loader, name)
+
+    def exec_module(self, module: ModuleType) -> None:
+        module.__loader__ = self._spec.loader = self._loader
+        self._loader.exec_module(module)
+        members: dict[str, dict[str, str]] = {}
+        for old, new in RENAMED_SINCE_E6DBEE6[self._spec.name.partition(".")[2]].items():
+            if "." in old:
+                owner, _, member = old.partition(".")
+                members.setdefault(owner, {})[member] = new
+            else:
+                setattr(module, old, getattr(module, new))
+        for owner, renamed in members.items():
+            _alias_members(getattr(module, owner), renamed)
+
+
+def _alias_members(owner: type[Any], renamed: dict[str, str]) -> None:
+    """Add the old member names to a class. A subclass that overrides either name overrides both."""
+
+    def link_overrides(subclass: type[Any], /, **kwargs: object) -> None:
+        super(owner, subclass).__init_subclass__(**kwargs)
+        defined = dict(vars(subclass))
+        for old, new in renamed.items():
+            if (old in defined) != (new in defined):
+                for name in (old, new):
+                    setattr(subclass, name, defined.get(old, defined.get(new)))
+
+    for old, new in renamed.items():
+        setattr(owner, old, vars(owner)[new])
+    owner.__init_subclass__ = classmethod(link_overrides)  # type: ignore[method-assign, assignment]

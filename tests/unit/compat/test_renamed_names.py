@@ -1,0 +1,91 @@
+"""The names that have changed since release e6dbee6."""
+
+import ast
+from importlib import import_module
+from importlib.util import module_from_spec, spec_from_file_location
+from inspect import getattr_static
+from pathlib import Path
+
+import multicast_harness
+import pytest
+from multicast_harness._compat import _aliases
+from multicast_harness._compat._renamed import RENAMED_SINCE_E6DBEE6
+
+EXAMPLE = """\
+class Timer:
+    def suspend(self):
+        return "base"
+
+    def stop(self):
+        return self.suspend()
+"""
+
+
+@pytest.fixture
+def example(tmp_path, monkeypatch):
+    monkeypatch.setitem(RENAMED_SINCE_E6DBEE6, "example", {"Clock": "Timer", "Timer.rest": "suspend"})
+    (tmp_path / "example.py").write_text(EXAMPLE, encoding="utf-8")
+    spec = spec_from_file_location("multicast_harness.example", tmp_path / "example.py")
+    loader = spec.loader
+    _aliases.add_aliases_on_load(spec)
+    module = module_from_spec(spec)
+    spec.loader.exec_module(module)
+    assert module.__loader__ is module.__spec__.loader is loader
+    return module
+
+
+def test_old_names_refer_to_the_current_objects(example):
+    assert example.Clock is example.Timer
+    assert example.Clock().rest() == "base"
+
+
+def test_current_code_calls_an_override_of_the_old_name(example):
+    class Old(example.Clock):
+        def rest(self):
+            return f"old, {super().rest()}"
+
+    assert Old().stop() == "old, base"
+
+
+def test_old_code_calls_an_override_of_the_new_name(example):
+    class New(example.Timer):
+        def suspend(self):
+            return "new"
+
+    assert New().rest() == "new"
+
+
+def test_every_alias_in_the_table_is_applied():
+    for name, renamed in RENAMED_SINCE_E6DBEE6.items():
+        module = import_module(f"multicast_harness.{name}")
+        for old, new in renamed.items():
+            owner, _, member = old.rpartition(".")
+            namespace = getattr(module, owner) if owner else module
+            assert getattr_static(namespace, member) is getattr(module, new, None) or (
+                owner and getattr_static(namespace, member) is getattr_static(namespace, new)
+            ), f"{name}: {old}"
+
+
+def test_no_alias_hides_a_current_name():
+    package = Path(multicast_harness.__file__).parent
+    for name, renamed in RENAMED_SINCE_E6DBEE6.items():
+        path = package.joinpath(*name.split("."))
+        source = path / "__init__.py" if path.is_dir() else path.with_suffix(".py")
+        defined = set()
+        for node in ast.parse(source.read_text("utf-8")).body:
+            defined |= bound_names(node)
+            if isinstance(node, ast.ClassDef):
+                defined |= {f"{node.name}.{member}" for child in node.body for member in bound_names(child)}
+        assert not defined & renamed.keys(), name
+
+
+def bound_names(node):
+    if isinstance(node, ast.ClassDef | ast.FunctionDef):
+        return {node.name}
+    if isinstance(node, ast.Import | ast.ImportFrom):
+        return {alias.asname or alias.name for alias in node.names}
+    return {
+        part.id
+        for part in ast.walk(node)
+        if isinstance(getattr(part, "ctx", None), ast.Store) and isinstance(part, ast.Name)
+    }
