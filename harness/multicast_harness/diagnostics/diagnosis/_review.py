@@ -53,12 +53,12 @@ CONTEXT: dict[type, str] = {
     f.InterfaceMtu: "whether the MTU is the same along the whole path",
     f.HostAddress: "addressing and routes",
     f.GroupArrived: "loss within the captured streams",
-    f.GroupJoined: "whether the switches know the joined groups",
-    f.GroupReported: "whether the switches know the joined groups",
+    f.GroupJoined: "whether the switches have learned the joined groups",
+    f.GroupReported: "whether the switches have learned the joined groups",
     f.KernelSetting: "whether the kernel settings suit this network",
     f.TunnelGroup: "whether the underlay forwards the VXLAN group",
 }
-"""Fact types that only support other evidence, and the question that they leave open."""
+"""Maps fact types that only provide context to the subject that is reported as not checked."""
 
 NOT_EVALUATED: dict[tuple[type, str], str] = {
     (f.QuerierSeen, "since_s"): "querier uptime and expiry",
@@ -105,13 +105,13 @@ def slow_multicast(pair: Pair) -> str:
     if multicast_s < max(unicast_s * _SLOW_FACTOR, unicast_s + _SLOW_MARGIN_S):
         return ""
     return (
-        f"the mean round trip to {pair.peer} is {multicast_s * 1000:.1f} ms by multicast, "
-        f"but {unicast_s * 1000:.1f} ms by unicast"
+        f"the mean round-trip time to {pair.peer} is {multicast_s * 1000:.1f} ms for multicast, but "
+        f"{unicast_s * 1000:.1f} ms for unicast"
     )
 
 
 def _resolve(case: Complaint, gap: Gap) -> Gap:
-    """Decide a conditional gap from the other facts."""
+    """Use the other facts to classify a conditional gap as unexplained or not checked."""
     if gap.kind is GapKind.IF_BRIDGED:
         applies = _filters_bridged_frames(case)
     elif gap.kind is GapKind.IF_MEMBER:
@@ -159,7 +159,7 @@ def _fact_gaps(case: Complaint, causes: Sequence[Cause]) -> Iterator[Gap]:
             cited.update(pair.facts)
     symptoms = _Symptoms(case)
     for fact in case.facts:
-        # One incident produces several corosync events, and the rules cite only the most telling ones.
+        # One incident produces several corosync events, and the rules cite only the most significant.
         if fact in cited or (has_cited_event and isinstance(fact, f.TotemLogged)):
             continue
         if (gap := symptoms.of(fact)) is not None:
@@ -180,7 +180,7 @@ class _Symptoms:
         )
 
     def of(self, fact: f.Fact) -> Gap | None:
-        """Return the gap that an uncited fact leaves, or None if the fact is normal."""
+        """Return a gap for a fact that no cause cites as evidence, or None if the fact is normal."""
         if subject := self._out_of_scope(fact):
             return Gap(kind=GapKind.NOT_CHECKED, reason=subject)
         if isinstance(fact, f.HostFilter):
@@ -204,9 +204,9 @@ class _Symptoms:
                 if isinstance(fact, f.NoQuerier) or case.pairs or case.cluster_addresses:
                     subject = "IPv6 multicast" if fact.family is f.Family.MLD else "IPv4 multicast"
             case f.HostFilter(drops=f.Filtered.PROBE):
-                subject = "firewall rules for omping's own group"
+                subject = "firewall rules for omping's default group"
             case f.NoQuerier() if not case.here(fact.vlan) or fact in self._unclear:
-                subject = "VLANs that have no querier and are not known to carry the cluster"
+                subject = "VLANs that have no querier and are not known to carry cluster traffic"
             case f.NoQuerier() if fact.vlan in self._queried_vlans or self._floods:
                 subject = "whether every device receives queries"
             case f.TrunkLacks() if not any(map(case.here, fact.vlans)):

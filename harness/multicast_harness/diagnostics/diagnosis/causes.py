@@ -72,103 +72,138 @@ KINDS = (
         key="snooping-without-querier",
         title="snooping without a querier",
         command=_LISTEN,
-        tells="if no query is heard, this is the cause: a querier sends one at least every 125 s",
-        remedy="turn on a querier in this VLAN (on a router, or on the switch itself, with an address in the"
-        " VLAN), or turn snooping off",
+        tells="if no query is received, the cause is confirmed: a querier sends a query at least every 125 s",
+        remedy=(
+            "enable a querier in this VLAN (on a router, or on the switch with an IP address in the VLAN), "
+            "or disable snooping"
+        ),
         catalogue="querier-missing/short-test-passes",
     ),
     KnownCause(
         key="switches-keep-groups-apart",
-        title="two switches snoop without a querier, and neither forwards the group to the other",
+        title="two snooping switches have no querier, so neither forwards the group to the other",
         command=_LISTEN,
-        tells="if no query is heard, this is the cause: without queries a switch learns no router port"
-        " towards the other one",
-        remedy="turn on a querier in this VLAN, or configure the ports between the switches as router ports",
+        tells=(
+            "if no query is received, the cause is confirmed: without queries, a switch does not learn "
+            "that its inter-switch link is a router port"
+        ),
+        remedy="enable a querier in this VLAN, or configure the inter-switch ports as static router ports",
         catalogue="two-switches/cisco-catalyst",
     ),
     KnownCause(
         key="querier-zero-source",
-        title="the querier has no address and sends its queries from 0.0.0.0",
+        title="the querier has no IP address and sends its queries from 0.0.0.0",
         command=_LISTEN,
-        tells="shows the source of each query; switches learn no router port from 0.0.0.0 (RFC 4541)",
-        remedy="give the querier an address in the VLAN (Linux: set mcast_query_use_ifaddr to 1, and give the"
-        " bridge an address)",
+        tells=(
+            "check the source address of each query; switches do not learn a router port from queries sent "
+            "from 0.0.0.0 (RFC 4541)"
+        ),
+        remedy=(
+            "give the querier an IP address in the VLAN (on Linux, set mcast_query_use_ifaddr to 1 and "
+            "assign an address to the bridge)"
+        ),
         catalogue="linux-bridge/querier-behind-switch",
     ),
     KnownCause(
         key="querier-too-slow",
-        title="memberships age out between two queries: those are too rare, or a switch forgets too early",
+        title=(
+            "memberships expire between queries: the query interval is too long, or a switch's timeout is "
+            "too short"
+        ),
         command="mcast listen eth0 --for 400s",
-        tells="shows the time between two queries; compare it with the switch's membership interval",
-        remedy="set the query interval to less than half of the membership interval, on the querier and on"
-        " the switch (usual are 125 s and 260 s)",
+        tells="compare the time between two queries with the switch's membership interval",
+        remedy=(
+            "set the query interval to less than half of the membership interval, on both the querier and "
+            "the switch (typical values are 125 s and 260 s)"
+        ),
         catalogue="querier-lost/asks-too-seldom",
     ),
     KnownCause(
         key="querier-in-other-vlan",
         title="the querier is in another VLAN",
         command=_LISTEN,
-        at="on a node of the cluster",
-        tells="queries from another VLAN do not arrive there",
-        remedy="turn on a querier in the cluster's VLAN too, with an address in that VLAN",
+        at="on a cluster node",
+        tells="a cluster node does not receive queries that are sent in another VLAN",
+        remedy="enable a querier in the cluster's VLAN as well, with an IP address in that VLAN",
         catalogue="querier-missing/wrong-vlan",
     ),
     KnownCause(
         key="querier-of-other-family",
-        title="the only querier is for the other protocol (IGMP and MLD each need their own)",
+        title="the only querier serves the other IP version (IGMP and MLD need separate queriers)",
         command=_LISTEN,
-        tells="shows IGMP queries and MLD queries separately",
-        remedy="turn on a querier for the cluster's protocol too: IGMP for IPv4, MLD for IPv6",
+        tells="the output lists IGMP queries and MLD queries separately",
+        remedy="enable a querier for the cluster's IP version as well: IGMP for IPv4, MLD for IPv6",
         catalogue="querier-missing/only-mld-querier",
     ),
     KnownCause(
         key="querier-late",
         title="multicast arrives only after the first query",
         command=_LISTEN,
-        tells="shows whether the first query comes when multicast begins to arrive",
-        remedy="leave the querier on permanently; a switch's own querier may wait a minute before its first"
-        " query",
+        tells="check whether multicast starts to arrive at the time of the first query",
+        remedy=(
+            "keep the querier enabled permanently; a switch's built-in querier may wait a minute before it "
+            "sends its first query"
+        ),
         catalogue="querier-missing/querier-waits-a-minute",
     ),
     KnownCause(
         key="several-queriers",
-        title="several queriers send queries in one VLAN: one does not yield, or they do not hear each other",
+        title=(
+            "several queriers are active in one VLAN: one ignores the querier election, or they do not "
+            "receive each other's queries"
+        ),
         command="mcast listen eth0 --for 260s",
-        tells="shows who sends queries, in which version, and who goes on after it has lost the election",
-        remedy="turn off the querier with the higher address, or set all of them to the same version and let"
-        " IGMP pass between them",
+        tells=(
+            "the output lists each querier with its version, and shows any querier that keeps sending "
+            "queries after losing the election"
+        ),
+        remedy=(
+            "disable the querier with the higher IP address, or configure the same version on all queriers "
+            "and allow IGMP between them"
+        ),
         catalogue="querier-lost/second-querier-never-yields",
     ),
     KnownCause(
         key="reports-not-understood",
-        title="a switch reads only older versions of IGMP than the hosts speak, and learns no members",
+        title="a switch does not support the IGMP version that the hosts use, so it learns no group members",
         command="tcpdump -c 20 -vni eth0 igmp",
-        at="on a node, beside the switch's table of groups",
-        tells="if hosts send `igmp v3 report` for a group that the table lacks, this is the cause",
-        remedy="set the switch's snooping to version 3, or the querier to version 2; else force the hosts:"
-        " net.ipv4.conf.all.force_igmp_version=2",
+        at="on a node; compare with the switch's group table",
+        tells=(
+            "if hosts send `igmp v3 report` for a group that is missing from the switch's group table, the "
+            "cause is confirmed"
+        ),
+        remedy=(
+            "set IGMP snooping on the switch to version 3, or set the querier to version 2; otherwise "
+            "force IGMPv2 on the hosts with net.ipv4.conf.all.force_igmp_version=2"
+        ),
         catalogue="switch-settings/reads-igmpv2-only",
     ),
     KnownCause(
         key="node-deaf",
-        title="one node receives no multicast, but all others receive its multicast",
+        title="one node receives no multicast, although all other nodes receive multicast from it",
         command="mcfirst -I eth0 -t 10 GROUP PORT",
-        at="on that node's interface of the cluster, with tcpdump -ni eth0 net 224.0.0.0/4 beside it",
-        tells="if only tcpdump sees the datagrams, the node itself discards them: by its firewall or"
-        " rp_filter, or it has joined on another interface; if neither does, they do not leave the switch"
-        " port",
-        remedy="let the node's firewall accept multicast and IGMP, set rp_filter to 2, or find out why the"
-        " switch has no member on the node's port",
+        at="on the affected node's cluster interface, while running tcpdump -ni eth0 net 224.0.0.0/4",
+        tells=(
+            "if only tcpdump sees the datagrams, the node is dropping them (firewall or rp_filter) or has "
+            "joined the group on another interface; if neither tool sees them, the switch is not "
+            "forwarding them to the node's port"
+        ),
+        remedy=(
+            "allow multicast and IGMP in the node's firewall, set rp_filter to 2, or find out why the "
+            "switch does not list the node's port as a member port"
+        ),
         catalogue="nodes-and-links/link-flaps",
     ),
     KnownCause(
         key="node-mute",
-        title="one node receives everybody's multicast, but its own reaches nobody",
+        title="one node receives multicast from all other nodes, but no node receives multicast from it",
         command="tcpdump -ni eth0 src NODE and net 224.0.0.0/4",
-        at="on another node of the same switch",
-        tells="shows whether the node's datagrams get past its switch port at all",
-        remedy="check the node's outgoing firewall rules, the interface on which it sends multicast, and the"
-        " filters on its switch port",
+        at="on another node connected to the same switch",
+        tells="check whether the switch forwards any datagrams from the affected node",
+        remedy=(
+            "check the node's outbound firewall rules, the interface on which it sends multicast, and the "
+            "filters on its switch port"
+        ),
         catalogue="cluster/mute-node",
     ),
     KnownCause(
@@ -176,163 +211,218 @@ KINDS = (
         title="a host's firewall drops IGMP",
         command="iptables-save; nft list ruleset",
         at="on the nodes",
-        tells="look for a rule or policy that drops protocol 2: such a node never sees a query, so it never"
-        " answers one",
-        remedy="accept IGMP on every node: iptables -I INPUT -p igmp -j ACCEPT, and the same for OUTPUT",
+        tells=(
+            "look for a rule or policy that drops IP protocol 2 (IGMP): a node that receives no queries "
+            "does not renew its memberships"
+        ),
+        remedy=(
+            "allow IGMP on every node: run iptables -I INPUT -p igmp -j ACCEPT, and add the same rule to "
+            "OUTPUT"
+        ),
         catalogue="host-firewall/drops-igmp",
     ),
     KnownCause(
         key="host-firewall-multicast",
-        title="a host's firewall drops multicast (the probe's or the cluster's)",
+        title="a host's firewall drops multicast (probe or cluster traffic)",
         command="iptables-save; nft list ruleset",
         at="on the nodes",
-        tells="look for a policy of DROP without a rule that accepts multicast",
-        remedy="accept multicast on every node: iptables -I INPUT -m addrtype --dst-type MULTICAST -j ACCEPT",
+        tells="look for a chain that has a DROP policy and no rule that accepts multicast",
+        remedy="allow multicast on every node: iptables -I INPUT -m addrtype --dst-type MULTICAST -j ACCEPT",
         catalogue="host-firewall/drops-multicast",
     ),
     KnownCause(
         key="host-ignores",
-        title="the host discards the multicast that arrives: rp_filter, a join on another interface, or a"
-        " firewall",
+        title=(
+            "the host drops incoming multicast because of rp_filter, a join on the wrong interface, or a "
+            "firewall"
+        ),
         command="nstat -az TcpExtIPReversePathFilter; ip maddr; nft list ruleset",
-        at="on that host",
-        tells="the counter grows while rp_filter drops what arrives; the others show on which interface the"
-        " group is joined, and what the firewall drops",
-        remedy="join the group on the cluster's interface, or route the cluster's network there; set"
-        " rp_filter to 2 if packets and answers take different paths",
+        at="on the affected host",
+        tells=(
+            "the nstat counter increases when rp_filter drops packets, ip maddr shows the interface on "
+            "which the group is joined, and nft shows the firewall rules"
+        ),
+        remedy=(
+            "join the group on the cluster interface, or route the cluster network through that interface; "
+            "set rp_filter to 2 if routing is asymmetric"
+        ),
         catalogue="hosts/reverse-path-filter",
     ),
     KnownCause(
         key="joined-on-bridge-port",
-        title="a group is joined on a port of a bridge instead of on the bridge",
+        title="a group is joined on a bridge port instead of on the bridge itself",
         command="bridge link; ip maddr",
-        at="on that host",
-        tells="a group that is joined on an interface of the first list does not arrive: the bridge takes it",
-        remedy="name the bridge instead: ip link add vxlan7 type vxlan id 7 group GROUP dev BRIDGE dstport"
-        " 4789",
+        at="on the affected host",
+        tells=(
+            "look for a group that is joined on an interface listed by `bridge link`: the bridge consumes "
+            "all traffic that arrives on its ports"
+        ),
+        remedy=(
+            "join the group on the bridge instead, for example: ip link add vxlan7 type vxlan id 7 group "
+            "GROUP dev BRIDGE dstport 4789"
+        ),
         catalogue="hosts/joins-by-the-default-route",
     ),
     KnownCause(
         key="on-loopback",
-        title="corosync is bound to 127.0.0.1: its interface was down, or its address is not this host's",
+        title=(
+            "corosync is bound to 127.0.0.1: its interface was down, or its configured address does not "
+            "belong to this host"
+        ),
         command="corosync-cfgtool -s; ip -br address; getent hosts $(hostname)",
-        at="on that host",
-        tells="shows whether the host has an address in the network that corosync.conf names",
+        at="on the affected host",
+        tells="check whether the host has an address in the network specified in corosync.conf",
         remedy="bring the interface up before corosync starts, and correct bindnetaddr, ring0_addr or"
         " /etc/hosts",
         catalogue="cluster/starts-before-its-interface",
     ),
     KnownCause(
         key="host-too-busy",
-        title="a host was too busy to run corosync in time",
+        title="a host was overloaded and did not schedule corosync in time",
         command="journalctl -u corosync | grep -i schedul; vmstat 1",
-        at="on that host",
-        tells="look for pauses longer than the token timeout, and for what used the CPU at that time",
+        at="on the affected host",
+        tells=(
+            "look for scheduling pauses longer than the token timeout, and check which processes were "
+            "using the CPU at that time"
+        ),
         remedy="reduce the load on the host, or raise the token timeout",
     ),
     KnownCause(
         key="too-many-groups",
-        title="a host has joined as many groups as one socket may join",
+        title="a host has reached the limit on group memberships per socket",
         command="sysctl net.ipv4.igmp_max_memberships; ip maddr",
-        at="on that host",
-        tells="a program whose socket is in as many groups fails to join the next one, and logs `No"
-        " buffer space available`",
+        at="on the affected host",
+        tells=(
+            "when a socket has reached igmp_max_memberships, its next join fails and the program logs `No "
+            "buffer space available`"
+        ),
         remedy="raise net.ipv4.igmp_max_memberships",
         catalogue="hosts/twenty-groups-a-socket",
     ),
     KnownCause(
         key="size-limit",
-        title="packets larger than some MTU on the path are lost",
+        title="packets that exceed the path MTU are dropped",
         command="ping -M do -s 1472 NODE; ping -M do -s 8972 NODE",
-        tells="shows which sizes get through; multicast that is too large is lost without any error message",
+        tells=(
+            "check which packet sizes get through; oversized multicast packets are dropped without an "
+            "error message"
+        ),
         remedy="set the same MTU on all nodes and switch ports, or lower netmtu in corosync.conf",
         catalogue="size/jumbo-mismatch",
     ),
     KnownCause(
         key="all-multicast-filtered",
-        title="the network carries no multicast at all (a provider filters it, or a switch drops it)",
+        title="the network does not forward any multicast (a provider filters it, or a switch drops it)",
         command="omping -M ipbc NODE...; " + _LISTEN,
-        tells="where all multicast is filtered, no query, no report and no datagram of another host arrives",
-        remedy="if the network is not yours: use corosync's transport udpu or knet, or a tunnel between the"
-        " nodes",
+        tells=(
+            "if all multicast is filtered, the host receives no queries, reports or multicast datagrams "
+            "from other hosts"
+        ),
+        remedy=(
+            "if you do not control the network, use corosync's udpu or knet transport, or set up a tunnel "
+            "between the nodes"
+        ),
         catalogue="cables/multicast-filtered",
     ),
     KnownCause(
         key="rate-limit",
-        title="something limits the rate of multicast: storm control, a rate limit or a weak switch CPU",
+        title="multicast is rate-limited by storm control, a configured rate limit or a slow switch CPU",
         command="omping -c 1000 -i 0.1 -q NODE...; omping -c 10000 -i 0.001 -F -q NODE...",
-        tells="a rate limit loses multicast only in the fast test; a bad cable loses unicast in both tests",
-        remedy="raise or remove storm control for multicast on the cluster's ports; let the switch snoop the"
-        " group, so that its hardware forwards it",
+        tells=(
+            "a rate limit drops multicast only in the fast test, whereas a faulty cable also causes "
+            "unicast loss in both tests"
+        ),
+        remedy=(
+            "raise or remove the multicast storm control limit on the cluster's ports; enable snooping for "
+            "the group so that the switch forwards it in hardware"
+        ),
         catalogue="switch-settings/storm-control",
     ),
     KnownCause(
         key="ssm-range",
-        title="the probe's group is in 232.0.0.0/8, which is reserved for source-specific joins",
+        title="the probe's group is in 232.0.0.0/8, which is reserved for source-specific multicast",
         command="omping -m 239.192.3.20 NODE...",
-        tells="if 239.192.3.20 gets through and the first group does not, the range is the cause",
-        remedy="test with the cluster's own group, or with another one in 239.192.0.0/14",
+        tells="if 239.192.3.20 works and the original group does not, the address range is the cause",
+        remedy="test with the group that the cluster uses, or with another group in 239.192.0.0/14",
         catalogue="addressing/ssm-range",
     ),
     KnownCause(
         key="link-local-alias",
-        title="switches always flood this group: it is in 224.0.0.0/24, or has the MAC address of a group"
-        " there",
+        title=(
+            "switches always flood this group because it is in 224.0.0.0/24 or shares a MAC address with a "
+            "group in that range"
+        ),
         command="omping -m 239.192.3.20 NODE...",
-        tells="switches do snoop 239.192.3.20, so this shows how they treat the cluster's group",
-        remedy="use groups in 239.192.0.0/14; elsewhere, the second octet must not be 0 or 128",
+        tells=(
+            "snooping applies to 239.192.3.20, so this test shows how the switches treat the cluster's group"
+        ),
+        remedy="use groups in 239.192.0.0/14; in other ranges, avoid a second octet of 0 or 128",
         catalogue="addressing/alias-of-a-local-group",
     ),
     KnownCause(
         key="snooping-off-floods",
-        title="snooping is off: multicast goes to every port",
+        title="snooping is disabled, so multicast is flooded to every port",
         command="mcast listen eth0 --for 30s",
-        tells="shows groups that arrive although this host has not joined them",
-        remedy="nothing is broken; if the load matters, turn on snooping together with a querier",
+        tells="look for traffic to groups that this host has not joined",
+        remedy=(
+            "multicast is still delivered; if the extra load is a problem, enable both snooping and a querier"
+        ),
         catalogue="snooping-off/netgear-m4300",
     ),
     KnownCause(
         key="duplicates",
-        title="answers arrive twice: there is a loop, or a second path between switches",
+        title="replies are duplicated by a loop or a second path between switches",
         command="tcpdump -e -ni eth0 net 224.0.0.0/4",
-        tells="if the same datagram arrives twice from one source MAC address, it went through a loop",
-        remedy="look for a second path between switches that the spanning tree does not block, and for bonds"
-        " whose modes differ",
+        tells=(
+            "if the same datagram arrives twice from the same source MAC address, it has passed through a "
+            "loop"
+        ),
+        remedy=(
+            "look for a second path between switches that spanning tree does not block, and for bonds with "
+            "mismatched modes"
+        ),
         catalogue="cables/every-frame-twice",
     ),
     KnownCause(
         key="table-overflow",
         title="the switch's group table is full, and the switch has stopped snooping",
         command="dmesg | grep -i 'multicast hash'; bridge mdb show | wc -l",
-        tells="the kernel logs this once; from then on the bridge floods everything",
-        remedy="raise mcast_hash_max, then turn mcast_snooping on again",
+        tells="the kernel logs the overflow only once; after that, the bridge floods all multicast",
+        remedy="raise mcast_hash_max, then re-enable mcast_snooping",
         catalogue="linux-bridge/too-many-groups",
     ),
     KnownCause(
         key="node-absent",
-        title="a node does not answer at all: it is down, or no probe runs on it",
+        title="a node does not respond: it is down, or the probe is not running on it",
         command="ping NODE; ss -lun 'sport = :4321'",
-        at="the second command on that node",
-        tells="shows whether the host is up, and whether a probe runs on it",
-        remedy="run the probe on all nodes at the same time, with the same nodes, group and port, and let"
-        " firewalls accept UDP port 4321",
+        at="run the second command on the affected node",
+        tells="ping shows whether the host is up, and ss shows whether the probe is running",
+        remedy=(
+            "run the probe on all nodes at the same time with the same node list, group and port, and "
+            "allow UDP port 4321 in the firewalls"
+        ),
         catalogue="probe-tools/one-node-is-missing",
     ),
     KnownCause(
         key="trunk-lacks-vlan",
         title="a trunk between two switches does not carry the cluster's VLAN",
         command="ping NODE",
-        at="on a node of one switch, to a node of the other",
-        tells="without the VLAN on the trunk unicast is lost too, between the switches only",
-        remedy="allow the VLAN on both ends of the trunk, and keep those that it carries:"
-        " switchport trunk allowed vlan add VLAN",
+        at="from a node on one switch to a node on the other switch",
+        tells=(
+            "if the VLAN is missing from the trunk, unicast also fails, but only between nodes on "
+            "different switches"
+        ),
+        remedy=(
+            "add the VLAN to the allowed list on both ends of the trunk, keeping the existing VLANs: "
+            "switchport trunk allowed vlan add VLAN"
+        ),
         catalogue="vlans/trunk-lacks-vlan",
     ),
     KnownCause(
         key="path-loses",
-        title="unicast is lost too: a bad cable, a bad port or an overloaded host",
+        title="unicast is also lost, which indicates a faulty cable, a faulty port or an overloaded host",
         command="ping -f -c 1000 NODE; ip -s link show eth0",
-        tells="errors and drops are counted at the port that causes them",
+        tells="check the error and drop counters, which increase on the faulty port",
         remedy="replace the cable or the port; check duplex, speed and the load on the host",
         catalogue="cables/one-bad-cable",
     ),
@@ -340,26 +430,30 @@ KINDS = (
         key="needs-no-multicast",
         title="this cluster does not need multicast",
         command="corosync-cmapctl totem.transport",
-        tells="udpu and knet send to each node by unicast; udp sends to a group",
-        remedy="look for another fault between the nodes: check that unicast reaches corosync's ports",
+        tells="the udpu and knet transports use unicast; the udp transport uses a multicast group",
+        remedy=(
+            "look for a different fault between the nodes: check that unicast traffic reaches corosync's "
+            "ports"
+        ),
         catalogue="cluster/moving-to-unicast",
         fault=False,
     ),
     KnownCause(
         key="middle-of-a-run",
-        title="the pasted text is a short piece from the middle of a run: it does not show whether multicast"
-        " works",
+        title=(
+            "the input is a short excerpt from the middle of a test and does not show whether multicast works"
+        ),
         command=_LONG,
-        tells="the summary at the end of a run counts what arrived by unicast and by multicast",
-        remedy="end the test with Ctrl-C, and paste all of its output",
+        tells="the summary at the end of the test shows how many unicast and multicast replies were received",
+        remedy="stop the test with Ctrl-C and paste its complete output",
         fault=False,
     ),
     KnownCause(
         key="short-test",
-        title="the test ended before memberships age out",
+        title="the test ended before memberships could expire",
         command=_LONG,
-        tells="600 s is longer than any known switch keeps a member without a report",
-        remedy="test for ten minutes",
+        tells="600 s is longer than the membership timeout of any known switch",
+        remedy="run the test for ten minutes",
         catalogue="querier-missing/short-test-passes",
         fault=False,
     ),

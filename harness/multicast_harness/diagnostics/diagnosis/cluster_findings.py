@@ -18,8 +18,8 @@ def _missing(one: ClusterSeen) -> str:
     if one.alone:
         return f"{at} sees only itself in the cluster"
     if one.missing:
-        return f"{at} misses {names(one.missing)}"
-    return f"{at} is in a part of the cluster that is not quorate"
+        return f"{at} has lost contact with {names(one.missing)}"
+    return f"{at} is in a cluster partition that has no quorum"
 
 
 def every_node_is_alone(case: Complaint) -> Found | None:
@@ -39,11 +39,11 @@ def _alone(case: Complaint) -> tuple[ClusterSeen, ...]:
 def link_is_faulty(case: Complaint) -> Found | None:
     """Find rings that corosync 2 has marked as faulty."""
     faulty = [one for one in case.all(ClusterLink) if one.faulty]
-    return found(f"ring {names(one.link for one in faulty)} of corosync is faulty", faulty)
+    return found(f"corosync ring {names(one.link for one in faulty)} is marked as faulty", faulty)
 
 
 def link_lost_a_node(case: Complaint) -> Found | None:
     """Find corosync 3 links that do not reach some node."""
     cut = [one for one in case.all(ClusterLink) if one.lost]
     nodes = names(number for one in cut for number in one.lost)
-    return found(f"link {names(one.link for one in cut)} of corosync does not reach node {nodes}", cut)
+    return found(f"corosync link {names(one.link for one in cut)} is disconnected from node {nodes}", cut)

@@ -46,7 +46,7 @@ def _with_losses(pairs: Sequence[Pair], causes: tuple[Cause, ...]) -> str:
 
 
 def _losses(pairs: Sequence[Pair]) -> str:
-    """Format the loss of each cast. If multicast stopped or began late, give the loss during the outage."""
+    """Format unicast and multicast loss. If multicast stopped or began late, use the loss in the outage."""
     unicast = [pair.unicast.loss_percent for pair in pairs if pair.unicast is not None]
     turned = pairs[0].shape in {Shape.STOPPED, Shape.BEGAN_LATE}
     multicast = [100 if turned else pair.multicast.loss_percent for pair in pairs]
@@ -65,15 +65,15 @@ def _when(pair: Pair) -> str:
     at_s = pair.pattern.turned_s
     match pair.shape:
         case Shape.STOPPED:
-            return f" after {at_s:.0f} s" if at_s is not None else f" after answer {pair.pattern.turned}"
+            return f" after {at_s:.0f} s" if at_s is not None else f" after reply {pair.pattern.turned}"
         case Shape.BEGAN_LATE:
             if at_s is None:
-                return f" before answer {pair.pattern.turned}"
+                return f" before reply {pair.pattern.turned}"
             return f" in the first {at_s:.0f} s"
         case Shape.NEVER:
             return " from the start"
         case Shape.ON_AND_OFF:
-            return " in long gaps"
+            return " in long outages"
         case _:
             return ""
 
@@ -87,7 +87,10 @@ def _cause(causes: tuple[Cause, ...], facts: Iterable[Fact]) -> str:
         if cause.kind.fault and any(fact in concerned for one in cause.supports for fact in one.facts)
     ]
     if not fitting:
-        return "Too little was measured to say why: run `omping -c 600 -i 1 -q NODE...` on all nodes"
+        return (
+            "There is not enough data to determine the cause. Run `omping -c 600 -i 1 -q NODE...` on all "
+            "nodes"
+        )
     best = fitting[0]
     ties = [cause.title for cause in fitting[1:] if cause.score == best.score]
     titles = "; or ".join([best.title, *ties[:1]])
@@ -96,8 +99,8 @@ def _cause(causes: tuple[Cause, ...], facts: Iterable[Fact]) -> str:
 
 def _silent(fact: PeerSilent | NothingHeard, causes: tuple[Cause, ...]) -> str:
     if isinstance(fact, NothingHeard):
-        return f"no datagram arrived for {fact.group}. {_cause(causes, [fact])}"
-    return f"{fact.peer} did not answer at all. {_cause(causes, [fact])}"
+        return f"no datagrams were received for {fact.group}. {_cause(causes, [fact])}"
+    return f"{fact.peer} did not respond. {_cause(causes, [fact])}"
 
 
 def _complete(pairs: Sequence[Pair], causes: tuple[Cause, ...]) -> str:
@@ -112,5 +115,5 @@ def _complete(pairs: Sequence[Pair], causes: tuple[Cause, ...]) -> str:
         text += f". Unexplained: {slow}"
     short = next((cause for cause in causes if cause.key == "short-test"), None)
     if short is not None:
-        return f"{text}. Too early to be sure: {finding_of(short)}. Run `{short.kind.command}`"
+        return f"{text}. This result is inconclusive: {finding_of(short)}. Run `{short.kind.command}`"
     return text

@@ -15,9 +15,9 @@ from multicast_harness.diagnostics.diagnosis.rules import RULES, Weight
 from multicast_harness.diagnostics.diagnosis.switch_findings import nobody_snoops
 
 _NO_FAULT = "no fault found"
-_NO_FIGURES = f"{_NO_FAULT}; add the output of omping to see whether multicast is lost"
+_NO_FIGURES = f"{_NO_FAULT}; add the output of omping to check for multicast loss"
 
-_FLOODS = f"{_NO_FAULT}; snooping is off, so multicast goes to every port"
+_FLOODS = f"{_NO_FAULT}; snooping is disabled, so multicast is flooded to every port"
 
 
 def diagnose(facts: Iterable[Fact]) -> tuple[Cause, ...]:
@@ -68,9 +68,9 @@ def verdict(
         return _why_unverified(Complaint(known), unexplained)
     short = next((cause for cause in causes if cause.key == "short-test"), None)
     if short is not None:
-        return f"{_NO_FAULT}, but it is too early to be sure: {finding_of(short)}"
+        return f"{_NO_FAULT}, but the test was too short to be conclusive: {finding_of(short)}"
     if any(cause.key == "middle-of-a-run" for cause in causes):
-        return f"{_NO_FAULT}, but the pasted text is only a piece from the middle of a run"
+        return f"{_NO_FAULT}, but the input is only an excerpt from the middle of a test"
     return _without_causes(known) if known or not recognised else _NO_FIGURES
 
 
@@ -83,11 +83,11 @@ def _why_unverified(case: Complaint, unexplained: Sequence[Gap]) -> str:
     if unsure := [one for one in case.all(HostFilter) if drops(case, one) is None]:
         at = names(one.where for one in unsure) or "a host"
         dropped = names(one.what for one in unsure)
-        return f"{at} may drop {dropped}: add the output of `iptables -S; ip -br address` to find out"
+        return f"{at} may drop {dropped}; add the output of `iptables -S; ip -br address` to check"
     if case.failing:
-        return "multicast was lost, but there is too little output to say why"
+        return "multicast was lost, but the input is not sufficient to determine the cause"
     count = len({gap.at for gap in unexplained})
-    return f"no known cause fits, but {count} {'line is' if count == 1 else 'lines are'} unexplained"
+    return f"no known cause matches, but {count} {'line is' if count == 1 else 'lines are'} unexplained"
 
 
 def _without_causes(known: tuple[Fact, ...]) -> str:
@@ -98,8 +98,8 @@ def _without_causes(known: tuple[Fact, ...]) -> str:
         lacking = names(one.vlan for one in unclear)
         having = names(one.vlan for one in case.queriers_anywhere)
         return (
-            f"{_NO_FAULT}, but VLAN {lacking} has no querier, and VLAN {having} has one: add the output of"
-            " omping and `ip -br address` to see whether that affects the cluster"
+            f"{_NO_FAULT}, but VLAN {lacking} has no querier, unlike VLAN {having}; add the output of "
+            "omping and `ip -br address` to check whether this affects the cluster"
         )
     if not case.all(ProbeFigures):
         return _FLOODS if nobody_snoops(case) else _NO_FIGURES

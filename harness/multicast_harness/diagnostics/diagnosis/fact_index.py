@@ -268,7 +268,7 @@ class Complaint:
 
 def is_zero(address: str) -> bool:
     """Return whether a querier's address is 0.0.0.0 or ``::``. An empty address means unknown, not zero."""
-    return address in {"0.0.0.0", "::"}  # noqa: S104  a source address, nothing binds to it
+    return address in {"0.0.0.0", "::"}  # noqa: S104  not a bind address
 
 
 def _pairs(figures: tuple[ProbeFigures, ...]) -> Iterator[Pair]:

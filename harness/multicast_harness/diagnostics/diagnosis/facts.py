@@ -214,6 +214,14 @@ class Filtered(Enum):
     REPORTS = "its own reports"
     SENT = "multicast that it sends"
 
+    @property
+    def description(self) -> str:
+        """The name of the traffic in messages. The value is part of the JSON output and must not change."""
+        return _TRAFFIC_DESCRIPTIONS.get(self, self.value)
+
+
+_TRAFFIC_DESCRIPTIONS = {Filtered.REPORTS: "outgoing membership reports", Filtered.SENT: "outgoing multicast"}
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Origin:
@@ -246,8 +254,8 @@ class HostFilter(_Seen):
     def what(self) -> str:
         """A description of the dropped traffic."""
         if self.family is Family.IGMP:
-            return self.drops.value
-        return Family.MLD.value if self.drops is Filtered.IGMP else f"{self.drops.value} of IPv6"
+            return self.drops.description
+        return Family.MLD.value if self.drops is Filtered.IGMP else f"{self.drops.description} over IPv6"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -331,6 +339,25 @@ class Totem(Enum):
     BLOCKED = "was not scheduled in time"
     DISAGREES = "does not agree with other nodes on who is in the cluster"
     LINK_DOWN = "lost a link of kronosnet, which goes by unicast"
+
+    @property
+    def description(self) -> str:
+        """The phrase that follows "corosync" in messages.
+
+        The value is part of the JSON output and must not change.
+        """
+        return _TOTEM_DESCRIPTIONS.get(self, self.value)
+
+
+_TOTEM_DESCRIPTIONS = {
+    Totem.RETRANSMITS: "requested retransmission of lost multicast",
+    Totem.DEAF: "failed to receive multicast although the token arrived",
+    Totem.RING_LOST: "lost the token, which is sent by unicast",
+    Totem.LEFT: "lost cluster members",
+    Totem.CANNOT_FORM: "cannot form a cluster, possibly because of a firewall",
+    Totem.DISAGREES: "cannot agree on the cluster membership with the other nodes",
+    Totem.LINK_DOWN: "lost a kronosnet link, which uses unicast",
+}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

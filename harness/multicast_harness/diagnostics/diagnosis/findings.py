@@ -52,4 +52,4 @@ def seconds(pairs: Sequence[Pair]) -> str:
         low, high = f"{moments[0]:.0f}", f"{moments[-1]:.0f}"
         return f"after {low} s" if low == high else f"after {low} to {high} s"
     turned = sorted(pair.pattern.turned for pair in pairs if pair.pattern.turned is not None)
-    return f"after answer {turned[0]}" if turned else "at some moment"
+    return f"after reply {turned[0]}" if turned else "at an unknown time"

@@ -63,7 +63,10 @@ def _lets_probe_in(case: Complaint, one: HostFilter, origin: Origin) -> bool:
 
 
 def _overlap(one: Origin, wanted: Origin, origins: Iterable[Origin]) -> bool:
-    """Return whether an entry of another list covers ``wanted``. Lists omit irrelevant distinctions."""
+    """Return whether an entry in ``origins`` applies to packets from ``wanted``.
+
+    An interface or network that ``origins`` does not list matches the catch-all entry.
+    """
     names, networks = ({each.interface for each in origins}, {each.network for each in origins})
     interface = wanted.interface if wanted.interface in names else ""
     network = wanted.network if wanted.network in networks else ""

@@ -43,31 +43,31 @@ from multicast_harness.diagnostics.diagnosis.facts import (
 from multicast_harness.diagnostics.diagnosis.patterns import Shape, pattern
 
 
-def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case a kind of fact
+def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case per fact type
     """Describe a fact briefly, omitting the host or switch that it concerns (``fact.where``)."""
     match fact:
         case ProbeFigures():
             return _figures(fact)
         case PeerSilent(peer=peer, refused=refused):
-            text = f"{peer or 'the server'} did not answer"
-            return text + (": nothing listens on its port" if refused else "")
+            text = f"{peer or 'the server'} did not respond"
+            return text + (": connection refused" if refused else "")
         case NothingHeard(group=group):
-            return f"no datagram arrived for {group}"
+            return f"no datagrams were received for {group}"
         case QuerierSeen():
             return _querier(fact)
         case NoQuerier(heard_for_s=heard_for_s):
-            heard = f" heard for {heard_for_s:.0f} s" if heard_for_s is not None else ""
+            heard = f" detected for {heard_for_s:.0f} s" if heard_for_s is not None else ""
             return f"{fact.family.value}: no querier{heard}{_in_vlan(fact.vlan)}"
         case Snooping():
             return _snooping(fact)
         case Members(group=group, ports=ports, source=source):
             of = f"({source}, {group})" if source else group
-            return f"{of} has members on {', '.join(ports) or 'some port'}{_in_vlan(fact.vlan)}"
+            return f"{of} has members on {', '.join(ports) or 'an unknown port'}{_in_vlan(fact.vlan)}"
         case RouterPorts(ports=ports):
             of = "MLD router ports" if fact.family is Family.MLD else "router ports"
             return f"{of}: {', '.join(ports) or 'none'}{_in_vlan(fact.vlan)}"
         case TrunkLacks(port=port, to=to, vlans=vlans):
-            return f"{port} ({to}) does not carry VLAN {', '.join(vlans)}, where this switch has hosts"
+            return f"{port} ({to}) does not carry VLAN {', '.join(vlans)}, in which this switch has hosts"
         case InterfaceMtu(interface=interface, mtu=mtu, bridge=bridge):
             return f"{interface} has an MTU of {mtu}" + (f" and is a port of {bridge}" if bridge else "")
         case HostFilter():
@@ -77,30 +77,30 @@ def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case a kin
         case ReversePathDrops(packets=packets):
             return f"rp_filter has dropped {packets} packet" + ("" if packets == 1 else "s")
         case JoinRefused(group=group, interface=interface, times=times):
-            text = f"the kernel refused to join {group or 'a group'}" + (
+            text = f"the kernel rejected a join for {group or 'a group'}" + (
                 f" on {interface}" if interface else ""
             )
             return text + (f" ({times} times)" if times > 1 else "")
         case GroupArrived() | GroupJoined() | GroupReported() | KernelSetting():
             return _at_host(fact)
         case TotemLogged(what=what, times=times):
-            return f"corosync {what.value}" + (f" ({times} times)" if times > 1 else "")
+            return f"corosync {what.description}" + (f" ({times} times)" if times > 1 else "")
         case TotemSettings():
             return _totem(fact)
         case ClusterSeen():
             return _cluster(fact)
         case ClusterLink(link=link, address=address, faulty=faulty, lost=lost):
-            text = f"link {link} of corosync" + (f" ({address})" if address else "")
+            text = f"corosync link {link}" + (f" ({address})" if address else "")
             return f"{text} " + (
-                "is faulty" if faulty else f"has lost node {', '.join(lost)}" if lost else "works"
+                "is faulty" if faulty else f"is disconnected from node {', '.join(lost)}" if lost else "is up"
             )
         case TunnelGroup(group=group, interface=interface, via=via):
             text = f"{interface or 'a VXLAN'} sends flooded frames to {group}"
             return text + (f" on {via}" if via else "")
         case GroupFlooded(group=group, datagrams=datagrams):
-            return f"{_count(datagrams)} for {group} arrived, though this host has not joined it"
+            return f"received {_count(datagrams)} for {group}, although this host has not joined the group"
         case Pinged(peer=peer, size=size, sent=sent, received=received):
-            return f"{peer} answered {received} of {sent} pings of {size} bytes"
+            return f"{peer} replied to {received} of {sent} pings ({size} bytes each)"
         case TableOverflow(limit=limit, interface=interface):
             text = f"the group table of {interface or 'the switch'} was full"
             return text + (f" ({limit} groups)" if limit else "")
@@ -111,12 +111,12 @@ def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case a kin
 def _at_host(fact: GroupArrived | GroupJoined | GroupReported | KernelSetting) -> str:
     match fact:
         case GroupArrived(group=group, source=source, datagrams=datagrams, interface=interface):
-            text = f"{_count(datagrams)} from {source} to {group} arrived"
+            text = f"received {_count(datagrams)} from {source} to {group}"
             return text + (f" on {interface}" if interface else "")
         case GroupJoined(group=group, interface=interface):
             return f"has joined {group} on {interface}"
         case GroupReported(group=group, source=source):
-            return f"{source} sent a report for {group}"
+            return f"{source} sent a membership report for {group}"
         case KernelSetting(name=name, value=value, interface=interface):
             return f"{name} is {value}" + (f" for {interface}" if interface else "")
         case _:
@@ -133,7 +133,8 @@ def _totem(fact: TotemSettings) -> str:
     parts += [f"port {fact.port}"] if fact.port is not None else []
     parts += [f"netmtu {fact.mtu}"] if fact.mtu is not None else []
     parts += [f"TTL {fact.ttl}"] if fact.ttl is not None else []
-    return "corosync: " + (", ".join(parts) or f"on {', '.join(fact.addresses) or 'its defaults'}")
+    fallback = f"on {', '.join(fact.addresses)}" if fact.addresses else "default settings"
+    return "corosync: " + (", ".join(parts) or fallback)
 
 
 def _cluster(fact: ClusterSeen) -> str:
@@ -181,19 +182,19 @@ def _in_vlan(vlan: str) -> str:
 
 def _figures(fact: ProbeFigures) -> str:
     seen = pattern(fact)
-    counted = f"{fact.received} of {fact.sent} {fact.cast.value} answers"
-    counted += f" from number {fact.skipped + 1} on" if fact.skipped else ""
-    twice = f", {fact.duplicates} arrived twice" if fact.duplicates else ""
-    at = f"{seen.turned_s:.0f} s" if seen.turned_s is not None else f"answer {seen.turned}"
+    counted = f"{fact.received} of {fact.sent} {fact.cast.value} replies"
+    counted += f" starting at sequence number {fact.skipped + 1}" if fact.skipped else ""
+    twice = f", {fact.duplicates} duplicated" if fact.duplicates else ""
+    at = f"{seen.turned_s:.0f} s" if seen.turned_s is not None else f"reply {seen.turned}"
     match seen.shape:
         case Shape.STOPPED:
-            when = f", all after {at}"
+            when = f", stopped after {at}"
         case Shape.BEGAN_LATE:
-            when = f", all before {at}"
+            when = f", started at {at}"
         case Shape.ON_AND_OFF:
-            when = ", in long gaps"
+            when = " in long outages"
         case Shape.SCATTERED:
-            when = ", now and then"
+            when = " sporadically"
         case Shape.COMPLETE | Shape.NEVER | Shape.SOME_LOST:
             when = ""
         case _:
@@ -207,13 +208,13 @@ def _querier(fact: QuerierSeen) -> str:
     if fact.own:
         parts[0] += " (this device)"
     elif fact.port:
-        parts[0] += f" (behind port {fact.port})"
+        parts[0] += f" (via port {fact.port})"
     if fact.version is not None:
         parts.append(f"version {fact.version}")
     if fact.interval_s is not None:
-        parts.append(f"a query every {fact.interval_s:g} s")
+        parts.append(f"query interval {fact.interval_s:g} s")
     if fact.after_losing > 1:
-        parts.append("asks on though another one has a better address")
+        parts.append("keeps sending queries after losing the querier election")
     return ", ".join(parts)
 
 
@@ -221,22 +222,22 @@ def _snooping(fact: Snooping) -> str:
     state = "" if fact.on is None else "on" if fact.on else "off"
     parts = [f"{fact.family.value} snooping {state}{_in_vlan(fact.vlan)}"]
     if fact.querier is not None:
-        parts.append(f"own querier {'on' if fact.querier else 'off'}")
+        parts.append(f"local querier {'on' if fact.querier else 'off'}")
         parts[-1] += f" ({fact.querier_address})" if fact.querier_address else ""
     if fact.on is None:
         parts = [f"{fact.family.value}: {parts[-1]}{_in_vlan(fact.vlan)}"]
     if fact.querier and fact.elected is False:
         parts.append("not elected")
     if fact.membership_s is not None:
-        parts.append(f"members age out after {fact.membership_s:g} s")
+        parts.append(f"membership timeout {fact.membership_s:g} s")
     if fact.router_port_s is not None:
-        parts.append(f"router ports after {fact.router_port_s:g} s")
+        parts.append(f"router port timeout {fact.router_port_s:g} s")
     if fact.version is not None:
-        parts.append(f"reads version {fact.version}")
+        parts.append(f"supports up to version {fact.version}")
     if fact.query_interval_s is not None:
         parts.append(f"query interval {fact.query_interval_s:g} s")
     if fact.drops_unregistered:
-        parts.append("drops groups without members")
+        parts.append("drops unregistered multicast")
     return ", ".join(parts)
 
 

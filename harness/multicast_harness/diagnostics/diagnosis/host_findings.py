@@ -55,7 +55,10 @@ def arrived_and_not_heard(case: Complaint) -> Found | None:
         if deaf:
             groups.append(one.group)
             shown += [one, *deaf]
-    return found(f"datagrams for {names(groups)} arrived, but no program received them", dict.fromkeys(shown))
+    return found(
+        f"datagrams for {names(groups)} reached the interface, but no application received them",
+        dict.fromkeys(shown),
+    )
 
 
 def _deaf(case: Complaint, arrived: GroupArrived) -> Iterable[Fact]:
@@ -82,7 +85,9 @@ def joined_elsewhere(case: Complaint) -> Found | None:
         if right and not right & on and joined.interface != "lo":
             wrong.append(joined)
             right_one = names(sorted(right))
-            texts.append(f"{joined.group} is joined on {joined.interface}, but its traffic is on {right_one}")
+            texts.append(
+                f"{joined.group} is joined on {joined.interface}, but its traffic arrives on {right_one}"
+            )
     return found("; ".join(dict.fromkeys(texts)), wrong)
 
 
@@ -95,7 +100,7 @@ def strict_reverse_path(case: Complaint) -> Found | None:
 def reverse_path_dropped(case: Complaint) -> Found | None:
     """Find hosts whose reverse path filter has dropped packets."""
     drops = [one for one in case.all(ReversePathDrops) if one.packets]
-    counts = names(f"{one.packets} packets" + (f" at {one.where}" if one.where else "") for one in drops)
+    counts = names(f"{one.packets} packets" + (f" on {one.where}" if one.where else "") for one in drops)
     return found(f"rp_filter has dropped {counts}", drops)
 
 
@@ -114,13 +119,13 @@ def _logged(case: Complaint, *what: Totem) -> tuple[TotemLogged, ...]:
 def totem_lost_multicast(case: Complaint) -> Found | None:
     """Detect that corosync failed to receive multicast while its token kept circulating."""
     lost = _logged(case, Totem.RETRANSMITS, Totem.DEAF) if _logged(case, Totem.DEAF) else ()
-    return found(f"corosync {names(one.what.value for one in lost)}", lost)
+    return found(f"corosync {names(event.what.description for event in lost)}", lost)
 
 
 def totem_asks_again(case: Complaint) -> Found | None:
     """Detect corosync retransmit requests that are not accompanied by a receive failure."""
     again = _logged(case, Totem.RETRANSMITS) if not _logged(case, Totem.DEAF) else ()
-    return found(f"corosync {names(one.what.value for one in again)}", again)
+    return found(f"corosync {names(event.what.description for event in again)}", again)
 
 
 def totem_lost_its_token(case: Complaint) -> Found | None:
@@ -131,12 +136,12 @@ def totem_lost_its_token(case: Complaint) -> Found | None:
 
 def totem_disagrees(case: Complaint) -> Found | None:
     """Detect that corosync reaches some nodes but cannot agree with them on the membership."""
-    return found(f"corosync {Totem.DISAGREES.value}", _logged(case, Totem.DISAGREES))
+    return found(f"corosync {Totem.DISAGREES.description}", _logged(case, Totem.DISAGREES))
 
 
 def totem_lost_a_link(case: Complaint) -> Found | None:
     """Detect that a kronosnet link stopped responding."""
-    return found(f"corosync {Totem.LINK_DOWN.value}", _logged(case, Totem.LINK_DOWN))
+    return found(f"corosync {Totem.LINK_DOWN.description}", _logged(case, Totem.LINK_DOWN))
 
 
 def totem_cannot_form(case: Complaint) -> Found | None:
@@ -191,7 +196,7 @@ def long_pings_lost(case: Complaint) -> Found | None:
     ]
     sizes = names(f"{one.size} bytes" for one in lost)
     peers = names(one.peer for one in lost)
-    return found(f"pings of {sizes} to {peers} were lost, but shorter packets arrived", lost)
+    return found(f"pings of {sizes} to {peers} were lost, but smaller packets were delivered", lost)
 
 
 def totem_mtu_is_jumbo(case: Complaint) -> Found | None:
@@ -205,7 +210,7 @@ def tunnel_floods_by_group(case: Complaint) -> Found | None:
     """Find VXLANs that flood through a multicast group of the underlay network."""
     tunnels = case.all(TunnelGroup)
     each = names(f"{one.interface or 'a VXLAN'} to {one.group}" for one in tunnels)
-    return found(f"flooded frames leave by a group of the network below: {each}", tunnels)
+    return found(f"VXLAN flooding depends on a multicast group in the underlay network: {each}", tunnels)
 
 
 def tunnel_joins_on_a_port(case: Complaint) -> Found | None:
@@ -245,7 +250,7 @@ def joins_were_refused(case: Complaint) -> Found | None:
     refused = case.all(JoinRefused)
     at = names(one.where for one in refused) or "a host"
     groups = names(one.group for one in refused) or "a group"
-    return found(f"the kernel of {at} refused to join {groups}: no buffer space available", refused)
+    return found(f"the kernel on {at} rejected a join for {groups}: no buffer space available", refused)
 
 
 def memberships_are_at_their_limit(case: Complaint) -> Found | None:
@@ -258,7 +263,7 @@ def memberships_are_at_their_limit(case: Complaint) -> Found | None:
             if case.alike(one.where, limit.where) and ip_address(one.group).version == 4
         ]
         if len(joined) >= limit.value > 0:
-            text = f"{len(joined)} groups are joined, and one socket may join {limit.value}"
+            text = f"the host has joined {len(joined)} groups, and the limit per socket is {limit.value}"
             return found(text, (limit, *joined))
     return None
 

@@ -11,23 +11,29 @@ from enum import Enum
 from multicast_harness.diagnostics.diagnosis.facts import ProbeFigures
 
 GOOD_LOSS = 0.01
-"""Proxmox VE's own test accepts less than 1% lost."""
+"""The fraction of loss that is considered negligible. The Proxmox VE multicast test accepts less than 1%."""
 LITTLE_LOSS = 0.1
-"""Rate limits and bad cables lose at most this much. Multicast that stops or never begins loses more."""
+"""The maximum loss attributed to a rate limit or a faulty cable. A multicast outage causes more loss."""
 OUTWEIGHS = 5
-"""A fault that loses unicast loses multicast equally, so it cannot explain this many times more loss."""
+"""The ratio of multicast loss to unicast loss at which the two are assumed to have different causes.
+
+A fault that drops unicast drops multicast at about the same rate.
+"""
 OFTEN_S = 0.1
 """Requests sent at this interval or faster may exceed a rate limit."""
 MANY = 1000
-"""A run with this many requests and an unknown interval is assumed not to have sent one per second."""
+"""If the interval is unknown, a run with at least this many requests is assumed to be a high-rate test."""
 FIRST_LOST_S = 3.0
-"""A join takes effect shortly after the first request, and IGMPv3 repeats its report within a second."""
+"""The initial period in which loss is ignored.
+
+A join takes effect shortly after the first request, and IGMPv3 repeats its report within a second.
+"""
 FEW = 3
 """The minimum number of lost replies that indicates a stop or a late start rather than random loss."""
 MEMBERSHIP_S = 260.0
-"""How long most switches keep a member without a report (RFC 9776 section 8.4: 2 x 125 s + 10 s)."""
+"""The membership timeout of most switches (RFC 9776 section 8.4: 2 x 125 s + 10 s)."""
 AGES_S = (240.0, 330.0)
-"""The range of usual ageing times.
+"""The range of typical membership timeouts.
 
 Memberships expire after 260 s (RFC 9776) to 300 s (Open vSwitch, FortiSwitch). IGMPv2 reports are repeated
 for 10 s, and a probe may start shortly after its join.

@@ -38,7 +38,9 @@ def stopped_when_memberships_age_out(case: Complaint) -> Found | None:
 def arrived_for_one_interval(case: Complaint) -> Found | None:
     """Find pairs that got about one membership interval of multicast, with no known stop time."""
     pairs = [pair for pair in case.only_multicast_lost(Shape.SOME_LOST) if _at_ageing(pair)]
-    text = f"multicast from {path(pairs)} arrived for {seconds(pairs).removeprefix('after ')} in total"
+    text = (
+        f"multicast from {path(pairs)} was received for only {seconds(pairs).removeprefix('after ')} in total"
+    )
     return found(f"{text}; {_unicast_of(pairs)}", of_pairs(pairs))
 
 
@@ -58,13 +60,13 @@ def _unicast_of(pairs: Sequence[Pair]) -> str:
     if not tested:
         return "unicast was not tested"
     good = all(unicast.loss < GOOD_LOSS for unicast in tested)
-    return "all unicast arrived" if good else "nearly all unicast arrived"
+    return "there was no unicast loss" if good else "there was little unicast loss"
 
 
 def never_came(case: Complaint) -> Found | None:
     """Find pairs that received unicast but no multicast."""
     pairs = case.only_multicast_lost(Shape.NEVER)
-    return found(f"no multicast arrived from {path(pairs)}; {_unicast_of(pairs)}", of_pairs(pairs))
+    return found(f"no multicast was delivered from {path(pairs)}; {_unicast_of(pairs)}", of_pairs(pairs))
 
 
 def some_never_came(case: Complaint) -> Found | None:
@@ -72,7 +74,10 @@ def some_never_came(case: Complaint) -> Found | None:
     pairs = case.only_multicast_lost(Shape.NEVER)
     if not any(pair.multicast.received for pair in case.pairs):
         return None
-    return found(f"no multicast arrived from {path(pairs)}, but other multicast did", of_pairs(pairs))
+    return found(
+        f"no multicast was delivered from {path(pairs)}, but multicast from other nodes was received",
+        of_pairs(pairs),
+    )
 
 
 def one_peer_never_came(case: Complaint) -> Found | None:
@@ -80,7 +85,7 @@ def one_peer_never_came(case: Complaint) -> Found | None:
     pairs = case.only_multicast_lost(Shape.NEVER)
     if len(case.nodes) != 1 or len(pairs) != 1 or len(case.pairs) == 1 or len(case.cut_off) > 1:
         return None
-    return found(f"only the multicast from {pairs[0].peer} did not arrive", of_pairs(pairs))
+    return found(f"{pairs[0].peer} is the only node from which no multicast was received", of_pairs(pairs))
 
 
 def unicast_lost(case: Complaint) -> Found | None:
@@ -88,7 +93,7 @@ def unicast_lost(case: Complaint) -> Found | None:
     outweighed = set(_outweighed(case))
     lost = [one for one in _lossy_unicast(case) if one not in outweighed]
     worst = max((one.loss_percent for one in lost), default=0)
-    return found(f"unicast from {names(one.peer for one in lost)} was lost too, up to {worst}%", lost)
+    return found(f"up to {worst}% of the unicast from {names(one.peer for one in lost)} was also lost", lost)
 
 
 def little_unicast_lost(case: Complaint) -> Found | None:
@@ -97,7 +102,9 @@ def little_unicast_lost(case: Complaint) -> Found | None:
     lost = [one for one in _lossy_unicast(case) if one in outweighed]
     worst = max((one.loss_percent for one in lost), default=0)
     peers = names(one.peer for one in lost)
-    return found(f"{worst}% of the unicast from {peers} was lost too, but far more multicast", lost)
+    return found(
+        f"{worst}% of the unicast from {peers} was also lost, but multicast loss was much higher", lost
+    )
 
 
 def _lossy_unicast(case: Complaint) -> list[ProbeFigures]:
@@ -106,7 +113,10 @@ def _lossy_unicast(case: Complaint) -> list[ProbeFigures]:
 
 
 def _outweighed(case: Complaint) -> list[ProbeFigures]:
-    """Return unicast results dwarfed by the same pair's multicast loss or, if small, by any pair's."""
+    """Return the unicast results whose loss is much lower than the multicast loss.
+
+    A small unicast loss is compared with the worst multicast loss of any pair.
+    """
     beside = [pair.unicast for pair in case.pairs if pair.unicast is not None and pair.unicast_good]
     worst = max((pair.multicast.loss for pair in case.cut_off), default=0.0)
     little = [one for one in _lossy_unicast(case) if one.loss <= min(LITTLE_LOSS, worst / OUTWEIGHS)]
@@ -116,7 +126,7 @@ def _outweighed(case: Complaint) -> list[ProbeFigures]:
 def lost_at_speed(case: Complaint) -> Found | None:
     """Find steady partial multicast loss in a fast test without unicast loss at the same rate."""
     pairs = [pair for pair in case.failing if pair.steady and pair.unicast and asked_often(pair.multicast)]
-    return found(_steady_loss(pairs, "throughout a fast test"), of_pairs(pairs))
+    return found(_steady_loss(pairs, "throughout a high-rate test"), of_pairs(pairs))
 
 
 def lost_all_along(case: Complaint) -> Found | None:
@@ -142,14 +152,19 @@ def only_unicast_shown(case: Complaint) -> Found | None:
         if one.skipped and one.cast is Cast.UNICAST and (one.where, one.peer) not in with_multicast
     ]
     first = min((one.skipped + 1 for one in alone), default=0)
-    text = f"the text begins at answer {first}, and its few answers from {names(one.peer for one in alone)}"
-    return found(f"{text} are all unicast", alone)
+    text = (
+        f"the input starts at reply {first} and contains only a few unicast replies from "
+        f"{names(one.peer for one in alone)}"
+    )
+    return found(text, alone)
 
 
 def on_and_off(case: Complaint) -> Found | None:
     """Find pairs whose multicast stopped and resumed."""
     pairs = case.only_multicast_lost(Shape.ON_AND_OFF)
-    return found(f"multicast from {path(pairs)} stopped and came back; {_unicast_of(pairs)}", of_pairs(pairs))
+    return found(
+        f"multicast from {path(pairs)} stopped and later resumed; {_unicast_of(pairs)}", of_pairs(pairs)
+    )
 
 
 def scattered(case: Complaint) -> Found | None:
@@ -159,13 +174,13 @@ def scattered(case: Complaint) -> Found | None:
         for pair in case.pairs
         if pair.shape is Shape.SCATTERED and (pair.unicast is None or pair.unicast.loss >= GOOD_LOSS)
     ]
-    return found(f"multicast from {path(pairs)} was lost now and then", of_pairs(pairs))
+    return found(f"multicast from {path(pairs)} was lost sporadically", of_pairs(pairs))
 
 
 def came_late(case: Complaint) -> Found | None:
     """Find pairs whose multicast began to arrive late."""
     pairs = case.only_multicast_lost(Shape.BEGAN_LATE)
-    text = f"multicast from {path(pairs)} arrived only {seconds(pairs)}, then all of it"
+    text = f"multicast from {path(pairs)} started to arrive {seconds(pairs)} and then continued without loss"
     return found(text, of_pairs(pairs))
 
 
@@ -175,7 +190,9 @@ def two_sides(case: Complaint) -> Found | None:
     if not sides:
         return None
     members = "; ".join(names(side) for side in sides)
-    return found(f"nodes receive multicast only from their own side: {members}", of_pairs(case.failing))
+    return found(
+        f"the nodes form partitions that receive multicast only internally: {members}", of_pairs(case.failing)
+    )
 
 
 def all_came_for_long(case: Complaint) -> Found | None:
@@ -183,7 +200,7 @@ def all_came_for_long(case: Complaint) -> Found | None:
     lasted_s = _lasted_s(case)
     if not case.pairs or len(case.complete) < len(case.pairs) or lasted_s is None or lasted_s < AGES_S[1]:
         return None
-    return found(f"all multicast arrived for {lasted_s:.0f} s", of_pairs(case.complete))
+    return found(f"there was no multicast loss for {lasted_s:.0f} s", of_pairs(case.complete))
 
 
 def all_came_shortly(case: Complaint) -> Found | None:
@@ -193,10 +210,10 @@ def all_came_shortly(case: Complaint) -> Found | None:
         return None
     if lasted_s is None or lasted_s >= AGES_S[1]:
         return None
-    ages = f"memberships age out only after {MEMBERSHIP_S:.0f} s"
+    ages = f"memberships take {MEMBERSHIP_S:.0f} s to expire"
     if lasted_s >= MEMBERSHIP_S:
-        ages = "on some switches memberships age out only after 300 s"
-    return found(f"the test lasted {lasted_s:.0f} s, and {ages}", of_pairs(case.complete))
+        ages = "memberships take 300 s to expire on some switches"
+    return found(f"the test lasted only {lasted_s:.0f} s, and {ages}", of_pairs(case.complete))
 
 
 def _lasted_s(case: Complaint) -> float | None:
@@ -208,7 +225,9 @@ def _lasted_s(case: Complaint) -> float | None:
 def nothing_failed(case: Complaint) -> Found | None:
     """Detect that no pair lost multicast."""
     complete = case.complete
-    return found("all multicast arrived", of_pairs(complete)) if len(complete) == len(case.pairs) else None
+    return (
+        found("there was no multicast loss", of_pairs(complete)) if len(complete) == len(case.pairs) else None
+    )
 
 
 def one_is_deaf(case: Complaint) -> Found | None:
@@ -219,8 +238,8 @@ def one_is_deaf(case: Complaint) -> Found | None:
         own = case.of_node(node)
         others = [pair for pair in case.pairs if pair.node != node]
         if all(pair.cut for pair in own) and all(pair.whole for pair in others):
-            text = f"{node or 'one node'} lost the multicast from {names(pair.peer for pair in own)}"
-            return found(f"{text}; {names(pair.node for pair in others)} lost none", of_pairs(own))
+            text = f"{node or 'one node'} lost multicast from {names(pair.peer for pair in own)}"
+            return found(f"{text}, while {names(pair.node for pair in others)} had no loss", of_pairs(own))
     return None
 
 
@@ -233,8 +252,8 @@ def one_is_mute(case: Complaint) -> Found | None:
         if len(of_it) < 2 or not others:
             continue
         if all(pair.cut for pair in of_it) and all(pair.whole for pair in others):
-            text = f"{names(pair.node for pair in of_it)} lost the multicast from {peer}"
-            return found(f"{text}, and from no other node", of_pairs(of_it))
+            text = f"{names(pair.node for pair in of_it)} lost multicast from {peer}"
+            return found(f"{text}, but not from any other node", of_pairs(of_it))
     return None
 
 
@@ -244,8 +263,8 @@ def one_report_lost_all(case: Complaint) -> Found | None:
         return None
     if all(pair.shape is Shape.NEVER for pair in case.pairs):
         return None
-    node = case.nodes[0] or "the node that was tested"
-    return found(f"{node} lost the multicast from all other nodes", of_pairs(case.failing))
+    node = case.nodes[0] or "the tested node"
+    return found(f"{node} lost multicast from all other nodes", of_pairs(case.failing))
 
 
 def stopped_at_one(case: Complaint) -> Found | None:
@@ -254,7 +273,7 @@ def stopped_at_one(case: Complaint) -> Found | None:
     at = {pair.node for pair in pairs}
     if len(at) != 1 or len(case.nodes) < 2:
         return None
-    return found(f"multicast stopped only at {pairs[0].node}", of_pairs(pairs))
+    return found(f"multicast stopped only on {pairs[0].node}", of_pairs(pairs))
 
 
 def stopped_though_queried(case: Complaint) -> Found | None:
@@ -263,7 +282,7 @@ def stopped_though_queried(case: Complaint) -> Found | None:
     if not case.queriers or not pairs:
         return None
     queriers = names(one.address for one in case.queriers)
-    text = f"multicast from {path(pairs)} stopped although there is a querier, {queriers}"
+    text = f"multicast from {path(pairs)} stopped although a querier is present ({queriers})"
     return found(text, (*of_pairs(pairs), *case.queriers))
 
 
@@ -272,7 +291,7 @@ def never_came_to_one_node(case: Complaint) -> Found | None:
     pairs = case.only_multicast_lost(Shape.NEVER)
     if len(case.nodes) != 1 or len(pairs) < 2 or len(pairs) < len(case.pairs):
         return None
-    return found(f"no multicast arrived from {path(pairs)}; {_unicast_of(pairs)}", of_pairs(pairs))
+    return found(f"no multicast was delivered from {path(pairs)}; {_unicast_of(pairs)}", of_pairs(pairs))
 
 
 def never_came_to_anybody(case: Complaint) -> Found | None:
@@ -280,7 +299,7 @@ def never_came_to_anybody(case: Complaint) -> Found | None:
     pairs = case.only_multicast_lost(Shape.NEVER)
     if len(case.nodes) < 2 or len(pairs) < len(case.pairs):
         return None
-    text = f"no multicast arrived at any node (from {path(pairs)}); {_unicast_of(pairs)}"
+    text = f"no node received any multicast (tested from {path(pairs)}); {_unicast_of(pairs)}"
     return found(text, of_pairs(pairs))
 
 
@@ -289,19 +308,19 @@ def never_came_to_the_one(case: Complaint) -> Found | None:
     pairs = case.only_multicast_lost(Shape.NEVER)
     if len(case.pairs) != 1:
         return None
-    return found(f"no multicast arrived from {path(pairs)}", of_pairs(pairs))
+    return found(f"no multicast was delivered from {path(pairs)}", of_pairs(pairs))
 
 
 def some_multicast_came(case: Complaint) -> Found | None:
     """Find pairs that received any multicast."""
     pairs = [pair for pair in case.pairs if pair.multicast.received]
-    return found(f"multicast from {path(pairs)} arrived", of_pairs(pairs))
+    return found(f"multicast was delivered from {path(pairs)}", of_pairs(pairs))
 
 
 def nothing_heard(case: Complaint) -> Found | None:
     """Find listeners that received nothing for their group."""
     listened = case.all(NothingHeard)
-    return found(f"no datagram arrived for {names(one.group for one in listened)}", listened)
+    return found(f"no datagrams were received for {names(one.group for one in listened)}", listened)
 
 
 def never_came_in_ssm_range(case: Complaint) -> Found | None:
@@ -312,7 +331,7 @@ def never_came_in_ssm_range(case: Complaint) -> Found | None:
         if not pair.multicast.source_specific and _within(pair.multicast.group, _SSM)
     ]
     groups = names(pair.multicast.group for pair in pairs)
-    return found(f"{groups} was joined for any source, and no datagram arrived for it", of_pairs(pairs))
+    return found(f"no datagrams were received for {groups} after an any-source join", of_pairs(pairs))
 
 
 def other_groups_fail_too(case: Complaint) -> Found | None:
@@ -323,7 +342,7 @@ def other_groups_fail_too(case: Complaint) -> Found | None:
         if pair.multicast.group and not _within(pair.multicast.group, _SSM)
     ]
     groups = names(pair.multicast.group for pair in pairs)
-    return found(f"no datagram arrived for {groups} either", of_pairs(pairs))
+    return found(f"no datagrams were received for {groups} either", of_pairs(pairs))
 
 
 def group_is_link_local(case: Complaint) -> Found | None:
@@ -336,7 +355,7 @@ def group_is_alias(case: Complaint) -> Found | None:
     """Find probes whose group shares a MAC address with a group in 224.0.0.0/24."""
     pairs = [pair for pair in case.pairs if is_alias(pair.multicast.group)]
     groups = names(pair.multicast.group for pair in pairs)
-    return found(f"{groups} has the MAC address of a group in 224.0.0.0/24", of_pairs(pairs))
+    return found(f"{groups} maps to the same MAC address as a group in 224.0.0.0/24", of_pairs(pairs))
 
 
 def is_alias(group: str) -> bool:
@@ -366,7 +385,7 @@ def came_twice(case: Complaint) -> Found | None:
         if one.duplicates >= 2 and one.duplicates >= GOOD_LOSS * one.received
     ]
     count = sum(one.duplicates for one in twice)
-    return found(f"{count} answers from {names(one.peer for one in twice)} arrived twice", twice)
+    return found(f"{count} duplicate replies were received from {names(one.peer for one in twice)}", twice)
 
 
 def only_long_lost(case: Complaint) -> Found | None:
@@ -380,7 +399,9 @@ def only_long_lost(case: Complaint) -> Found | None:
         if whole and pair.shape is not Shape.COMPLETE and (pair.multicast.size or 0) > small
     ]
     large = min((pair.multicast.size or 0 for pair in lost), default=0)
-    return found(f"datagrams of {small} bytes arrived, those of {large} bytes did not", of_pairs(lost))
+    return found(
+        f"{small}-byte datagrams were delivered, but {large}-byte datagrams were lost", of_pairs(lost)
+    )
 
 
 def somebody_silent(case: Complaint) -> Found | None:
@@ -389,15 +410,18 @@ def somebody_silent(case: Complaint) -> Found | None:
     who = names(one.peer for one in silent)
     dead = [one for one in _no_unicast(case) if one not in _beside_multicast(case)]
     if not silent:
-        return found(f"{names(one.peer for one in dead)} did not answer at all, not even by unicast", dead)
-    refused = " (the host refuses the port)" if any(one.refused for one in silent) else ""
-    return found(f"{who} did not answer at all, not even by unicast{refused}", (*silent, *dead))
+        return found(f"{names(one.peer for one in dead)} did not respond, even by unicast", dead)
+    refused = ": connection refused" if any(one.refused for one in silent) else ""
+    return found(f"{who} did not respond, even by unicast{refused}", (*silent, *dead))
 
 
 def only_multicast_came(case: Complaint) -> Found | None:
     """Find peers whose multicast arrived but whose unicast did not."""
     lost = [one for one in _no_unicast(case) if one in _beside_multicast(case)]
-    return found(f"multicast from {names(one.peer for one in lost)} arrived, but no unicast", lost)
+    return found(
+        f"multicast replies were received from {names(one.peer for one in lost)}, but no unicast replies",
+        lost,
+    )
 
 
 def _no_unicast(case: Complaint) -> list[ProbeFigures]:
@@ -416,4 +440,4 @@ def silent_to_some_only(case: Complaint) -> Found | None:
         pair for pair in case.pairs if pair.peer in missing and pair.unicast and pair.unicast.received
     ]
     peers, nodes = (names(pair.peer for pair in answered), names(pair.node for pair in answered))
-    return found(f"{peers} did answer {nodes or 'another node'}", of_pairs(answered))
+    return found(f"{peers} responded to {nodes or 'another node'}", of_pairs(answered))

@@ -40,10 +40,10 @@ def nobody_queries(case: Complaint) -> Found | None:
     for one in lacking:
         text = "there is no querier"
         if one.configured:
-            text = "a querier is configured, but sends no queries"
+            text = "a querier is configured but is not sending queries"
         elif one.heard_for_s is not None:
-            text = f"no querier was heard for {one.heard_for_s:.0f} s"
-        at = f" at {one.where}" if one.where else ""
+            text = f"no query was received for {one.heard_for_s:.0f} s"
+        at = f" on {one.where}" if one.where else ""
         texts.append(f"{text}{_in_vlan(one.vlan)}{at}")
     return found("; ".join(dict.fromkeys(texts)), lacking)
 
@@ -57,12 +57,14 @@ def somebody_queries(case: Complaint) -> Found | None:
 
 def called(one: QuerierSeen) -> str:
     """Return a querier's address or, if the switch does not report it, a description of its port."""
-    return one.address or f"one behind port {one.port}"
+    return one.address or f"a device on port {one.port}"
 
 
 def snoops(case: Complaint) -> Found | None:
     """Find switches with snooping enabled."""
-    return found(f"snooping is on at {names(one.where or 'a switch' for one in case.snoops)}", case.snoops)
+    return found(
+        f"snooping is enabled on {names(one.where or 'a switch' for one in case.snoops)}", case.snoops
+    )
 
 
 def own_querier_on(case: Complaint) -> Found | None:
@@ -72,7 +74,7 @@ def own_querier_on(case: Complaint) -> Found | None:
         for one in case.all(Snooping)
         if one.querier and one.on is not False and one.family is case.family and case.here(one.vlan)
     ]
-    return found(f"the querier of {names(one.where or 'a switch' for one in querying)} is on", querying)
+    return found(f"the querier is enabled on {names(one.where or 'a switch' for one in querying)}", querying)
 
 
 def nobody_is_told_to_ask(case: Complaint) -> Found | None:
@@ -80,7 +82,7 @@ def nobody_is_told_to_ask(case: Complaint) -> Found | None:
     if case.queriers or own_querier_on(case) or only_linux_snoops(case) or own_querier_in_other_vlan(case):
         return None
     silent = [one for one in case.snoops if one.querier is False]
-    return found(f"no querier is configured at {names(one.where or 'a switch' for one in silent)}", silent)
+    return found(f"no querier is configured on {names(one.where or 'a switch' for one in silent)}", silent)
 
 
 def nobody_snoops(case: Complaint) -> Found | None:
@@ -88,7 +90,7 @@ def nobody_snoops(case: Complaint) -> Found | None:
     settings = [one for one in case.all(Snooping) if one.family is case.family and one.on is not None]
     if any(one.on for one in settings):
         return None
-    return found(f"snooping is off at {names(one.where or 'the switch' for one in settings)}", settings)
+    return found(f"snooping is disabled on {names(one.where or 'the switch' for one in settings)}", settings)
 
 
 def only_linux_snoops(case: Complaint) -> Found | None:
@@ -96,7 +98,7 @@ def only_linux_snoops(case: Complaint) -> Found | None:
     if any(not one.linux or one.querier for one in case.snoops):
         return None
     bridges = names(one.where for one in case.snoops)
-    return found(f"snooping is known to be on only at the Linux bridge {bridges}", case.snoops)
+    return found(f"the only device known to have snooping enabled is the Linux bridge {bridges}", case.snoops)
 
 
 def no_router_port(case: Complaint) -> Found | None:
@@ -108,20 +110,20 @@ def no_router_port(case: Complaint) -> Found | None:
     others = {one.vlan for one in case.unclear_vlans} | {one.vlan for one in case.queriers_anywhere}
     empty = [one for one in empty if case.here(one.vlan) and not (one.vlan and one.vlan in others)]
     switches = names((one.where or "a switch") + _in_vlan(one.vlan) for one in empty)
-    return found(f"there is no router port at {switches}", empty)
+    return found(f"there is no router port on {switches}", empty)
 
 
 def zero_querier(case: Complaint) -> Found | None:
     """Find queries with the source address 0.0.0.0."""
-    zero = [one for one in case.all(QuerierSeen) if one.address == "0.0.0.0"]  # noqa: S104  read, not bound
+    zero = [one for one in case.all(QuerierSeen) if one.address == "0.0.0.0"]  # noqa: S104  not a bind address
     places = names((one.where or "the network") + _in_vlan(one.vlan) for one in zero)
-    return found(f"queries come from 0.0.0.0 at {places}", zero)
+    return found(f"queries with source address 0.0.0.0 were seen on {places}", zero)
 
 
 def bridge_queries_from_zero(case: Complaint) -> Found | None:
     """Find Linux bridges whose querier is enabled but does not use the interface's address."""
     zero = [one for one in case.snoops if one.querier and one.zero_source]
-    return found(f"the querier of {names(one.where for one in zero)} sends queries from 0.0.0.0", zero)
+    return found(f"the querier on {names(one.where for one in zero)} sends queries from 0.0.0.0", zero)
 
 
 def queries_too_rare(case: Complaint) -> Found | None:
@@ -129,7 +131,7 @@ def queries_too_rare(case: Complaint) -> Found | None:
     for every_s, querier, switch in _asked_and_kept(case):
         if switch.membership_s is not None and every_s >= switch.membership_s:
             return _too_rare(
-                every_s, querier, switch, f"memberships at {{}} age out after {switch.membership_s:g} s"
+                every_s, querier, switch, f"memberships on {{}} expire after {switch.membership_s:g} s"
             )
     return None
 
@@ -143,7 +145,7 @@ def queries_rarer_than_usual(case: Complaint) -> Found | None:
         return None
     for every_s, querier, switch in _asked_and_kept(case):
         if switch.membership_s is None and every_s >= _MEMBERSHIP_S:
-            usual = f"memberships at {{}} age out after {_MEMBERSHIP_S:g} s, if that is as usual"
+            usual = f"memberships on {{}} expire after {_MEMBERSHIP_S:g} s, assuming the default timeout"
             return _too_rare(every_s, querier, switch, usual)
     return None
 
@@ -153,8 +155,10 @@ def answers_too_late(case: Complaint) -> Found | None:
     for every_s, querier, switch in _asked_and_kept(case):
         response_s = switch.response_s or _RESPONSE_S
         if switch.membership_s is not None and every_s < switch.membership_s < every_s + response_s:
-            ages = f"hosts take up to {response_s:g} s, and memberships at {{}} age out after"
-            ages += f" {switch.membership_s:g} s"
+            ages = (
+                f"hosts may take {response_s:g} s to respond, and memberships on {{}} expire after "
+                f"{switch.membership_s:g} s"
+            )
             return _too_rare(every_s, querier, switch, ages)
     return None
 
@@ -164,7 +168,7 @@ def router_ports_age(case: Complaint) -> Found | None:
     for every_s, querier, switch in _asked_and_kept(case):
         if switch.router_port_s and every_s >= switch.router_port_s and querier is not switch:
             return _too_rare(
-                every_s, querier, switch, f"router ports at {{}} age out after {switch.router_port_s:g} s"
+                every_s, querier, switch, f"router ports on {{}} expire after {switch.router_port_s:g} s"
             )
     return None
 
@@ -179,7 +183,7 @@ def ages_within_a_usual_interval(case: Complaint) -> Found | None:
     early = [one for one in case.snoops if one.membership_s and one.membership_s <= _QUERY_INTERVAL_S]
     at = names(one.where or "the switch" for one in early)
     return found(
-        f"memberships at {at} age out after {min((one.membership_s or 0 for one in early), default=0):g} s",
+        f"memberships on {at} expire after {min((one.membership_s or 0 for one in early), default=0):g} s",
         early,
     )
 
@@ -199,7 +203,7 @@ def _asked_and_kept(case: Complaint) -> Iterator[tuple[float, Snooping | Querier
 
 
 def _too_rare(every_s: float, querier: Snooping | QuerierSeen, switch: Snooping, ages: str) -> Found | None:
-    text = f"there is a query every {every_s:g} s, but {ages.format(switch.where or 'the switch')}"
+    text = f"queries are sent every {every_s:g} s, but {ages.format(switch.where or 'the switch')}"
     return found(text, dict.fromkeys((querier, switch)))
 
 
@@ -207,7 +211,10 @@ def several_ask(case: Complaint) -> Found | None:
     """Find queriers that keep querying although another querier has a lower address."""
     stubborn = [one for one in case.queriers if one.after_losing > 1]
     others = names(called(one) for one in case.queriers if one not in stubborn)
-    text = f"{names(called(one) for one in stubborn)} sends queries although {others or 'another one'} does"
+    text = (
+        f"{names(called(one) for one in stubborn)} keeps sending queries although "
+        f"{others or 'another querier'} is also active"
+    )
     return found(text, stubborn)
 
 
@@ -221,7 +228,7 @@ def several_are_elected(case: Complaint) -> Found | None:
         elected = tuple(by_device.values())
         if len({one.address for one in elected}) > 1:
             who = names(f"{one.where} ({called(one)})" for one in elected)
-            return found(f"{who} are both the querier of VLAN {vlan}", elected)
+            return found(f"{who} each claim to be the querier for VLAN {vlan}", elected)
     return None
 
 
@@ -236,8 +243,10 @@ def reads_older_versions(case: Complaint) -> Found | None:
         if switch.version is not None and asked and min(asked) > switch.version:
             family = switch.family.value
             at = f"{switch.where or 'the switch'}{_in_vlan(switch.vlan)}"
-            text = f"hosts are asked in {family} version {min(asked)}, and"
-            text += f" {at} reads version {switch.version} at most"
+            text = (
+                f"the querier uses {family} version {min(asked)}, but {at} only supports up to "
+                f"version {switch.version}"
+            )
             return found(text, (switch, *(one for one in case.queriers if one.version == min(asked))))
     return None
 
@@ -249,7 +258,11 @@ def reports_are_not_entered(case: Complaint) -> Found | None:
     if not known or any(one.group in known for one in newest):
         return None
     return found(
-        f"{names(one.group for one in newest)} was reported in version 3, and no table has it", newest
+        (
+            f"hosts sent version 3 reports for {names(one.group for one in newest)}, but no group table has "
+            "a matching entry"
+        ),
+        newest,
     )
 
 
@@ -264,7 +277,7 @@ def trunk_lacks_vlan(case: Complaint) -> Found | None:
         for vlan in one.vlans
         if case.here(vlan) and any((word, vlan) in having for word in one.to.lower().split())
     ]
-    texts = (f"{one.port} of {one.where} ({one.to}) does not carry VLAN {vlan}" for one, vlan in lacking)
+    texts = (f"{one.port} on {one.where} ({one.to}) does not carry VLAN {vlan}" for one, vlan in lacking)
     return found(names(texts), (one for one, _ in lacking))
 
 
@@ -291,8 +304,11 @@ def own_querier_in_other_vlan(case: Complaint) -> Found | None:
     asked = [one for one in here if one.querier is not False]
     if not here or asked or not elsewhere or case.queriers or not case.cut_off:
         return None
-    text = f"VLAN {names(one.vlan for one in elsewhere)} has a querier, but the cluster is in VLAN"
-    return found(f"{text} {names(sorted(case.vlans))}, where no switch has one", (*elsewhere, *here))
+    text = (
+        f"VLAN {names(one.vlan for one in elsewhere)} has a querier, but the cluster is in "
+        f"VLAN {names(sorted(case.vlans))}, where no switch has a querier enabled"
+    )
+    return found(text, (*elsewhere, *here))
 
 
 def querier_of_other_network(case: Complaint) -> Found | None:
@@ -311,7 +327,8 @@ def other_family_has_one(case: Complaint) -> Found | None:
     if not other or not lacking or case.queriers:
         return None
     text = (
-        f"{called(other[0])} sends {other[0].family.value} queries, but nobody sends {case.family.value} ones"
+        f"{called(other[0])} sends {other[0].family.value} queries, but there is no {case.family.value} "
+        "querier"
     )
     return found(text, (*other, *lacking))
 
@@ -319,7 +336,7 @@ def other_family_has_one(case: Complaint) -> Found | None:
 def query_was_heard(case: Complaint) -> Found | None:
     """Find queriers whose queries were received by another device."""
     heard = [one for one in case.queriers if not one.own]
-    return found(f"queries from {names(called(one) for one in heard)} arrived", heard)
+    return found(f"queries were received from {names(called(one) for one in heard)}", heard)
 
 
 def mtus_differ(case: Complaint) -> Found | None:
@@ -331,7 +348,7 @@ def mtus_differ(case: Complaint) -> Found | None:
     for (_, bridge), ports in seen.items():
         if len({one.mtu for one in ports}) > 1:
             mtus = names(f"{one.interface} {one.mtu}" for one in ports)
-            return found(f"ports of {bridge} have different MTUs: {mtus}", ports)
+            return found(f"the ports of {bridge} have different MTUs: {mtus}", ports)
     return None
 
 
@@ -347,7 +364,7 @@ def flooded(case: Complaint) -> Found | None:
 
 def _not_joined(arrived: Sequence[GroupFlooded]) -> Found | None:
     groups = names(one.group for one in arrived)
-    return found(f"datagrams for {groups} arrived, though this host has not joined it", arrived)
+    return found(f"this host received datagrams for {groups} without having joined", arrived)
 
 
 def table_was_full(case: Complaint) -> Found | None:
@@ -363,5 +380,7 @@ def table_is_full(case: Complaint) -> Found | None:
     limits = [one for one in case.snoops if one.table_limit and case.groups_known() >= one.table_limit]
     if not limits:
         return None
-    text = f"the switch knows {case.groups_known()} groups, and its table holds {limits[0].table_limit}"
+    text = (
+        f"the switch has learned {case.groups_known()} groups, and its table limit is {limits[0].table_limit}"
+    )
     return found(text, limits)

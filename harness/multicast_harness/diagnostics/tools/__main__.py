@@ -45,15 +45,15 @@ def _run(names: list[str]) -> int:
         status = import_module(TOOLS[asked]).main(names[1:])
         assert isinstance(status, int)
         return status
-    usage = f"usage: {' | '.join(TOOLS)}, then the tool's own arguments (--help for each)"
+    usage = f"usage: TOOL [ARGUMENTS...], where TOOL is {' | '.join(TOOLS)}; run TOOL --help for details"
     if asked in ("-h", "--help"):
         sys.stdout.write(usage + "\n")
         return 0
-    from difflib import get_close_matches  # noqa: PLC0415  loaded for a slip of the pen alone
+    from difflib import get_close_matches  # noqa: PLC0415  only needed for an unknown tool name
 
     close = get_close_matches(asked, TOOLS, n=1)
     hint = f"; did you mean {close[0]}?" if close else ""
-    problem = f"there is no tool {asked!r}{hint}" if asked else "which tool?"
+    problem = f"unknown tool {asked!r}{hint}" if asked else "no tool specified"
     sys.stderr.write(f"{problem}\n{usage}\n")
     return _USAGE
 

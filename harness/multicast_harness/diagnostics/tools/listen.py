@@ -34,7 +34,7 @@ from multicast_harness.net.sockets.interfaces import Interface, interfaces
 from multicast_harness.net.wire.membership import Address
 
 DEFAULT_S = 130.0
-"""More than the query interval of 125 s (RFC 9776 section 8.2)."""
+"""The default listening time, slightly longer than the query interval of 125 s (RFC 9776 section 8.2)."""
 LONGEST_S = 86400.0
 MOST_CAUSES = 3
 MOST_EVENTS = 10_000
@@ -42,20 +42,23 @@ MOST_EVENTS = 10_000
 
 _DURATION = re.compile(r"([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)")
 _UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
-_ABOUT = """Listen to IGMP, MLD and multicast on an interface, and say who the querier is, which hosts are
-members of which groups, and which groups are flooded to this host. Sends nothing and joins nothing. Needs the
-right to capture (root, or CAP_NET_RAW)."""
+_ABOUT = """Monitor IGMP, MLD and multicast traffic on an interface. Report the querier, the members of each
+group, and the groups that are flooded to this host. The command sends no packets and joins no groups.
+It requires packet capture privileges (root or CAP_NET_RAW)."""
 _EXAMPLES = """\
 examples:
-  mcast listen eth0                           130 s, more than the query interval of 125 s
-  mcast listen eth0 --count 1                 until the first query, 130 s at most
+  mcast listen eth0                           listen for 130 s, just over the 125 s query interval
+  mcast listen eth0 --count 1                 stop at the first query, or after 130 s
   mcast listen eth0 --for 10m --group 239.192.3.20
   mcast listen eth0 -4 --json | jq .querier_heard
-  mcast listen --read switch-port.pcap        the same from a capture (pcap, Ethernet)
+  mcast listen --read switch-port.pcap        analyse a capture file (pcap, Ethernet)
 
 exit codes:
-  0 a querier was heard   1 no querier was heard   2 interrupted: the summary covers the time until then
-  4 usage or a bad file   6 this host cannot listen: no right to capture, or the interface is down
+  0  a querier was detected
+  1  no querier was detected
+  2  interrupted; the summary covers the time up to the interruption
+  4  usage error or invalid capture file
+  6  cannot listen on this host: capture privileges are missing, or the interface is down
 """
 
 
@@ -67,7 +70,7 @@ class UsageError(HarnessError):
 
 class _Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
-        raise UsageError(f"{self.prog}: {message}; {self.prog} --help shows how")
+        raise UsageError(f"{self.prog}: {message}; see {self.prog} --help for usage")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -89,7 +92,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except SystemExit as ended:  # --help
         return ended.code if isinstance(ended.code, int) else ExitCode.PASSED
     except HarnessError as error:
-        print(error, file=sys.stderr)  # noqa: T201  this is a program
+        print(error, file=sys.stderr)  # noqa: T201  command-line output
         return error.exit_code
 
 
@@ -114,22 +117,24 @@ def run(options: argparse.Namespace) -> int:
 def _source(options: argparse.Namespace) -> Source:
     if options.read is not None:
         if options.interface is not None:
-            raise UsageError(f"--read takes frames from a file: leave out {options.interface}")
+            raise UsageError(
+                f"--read cannot be combined with an interface; remove the argument {options.interface}"
+            )
         return Capture(options.read)
     require_linux("listening on an interface", "capture with tcpdump or Wireshark, then use --read FILE")
     if options.interface is None:
-        raise UsageError(f"name an interface, or --read FILE; {_existing(interfaces())}")
+        raise UsageError(f"specify an interface or --read FILE; {_existing(interfaces())}")
     every = interfaces()
     for interface in every:
         if interface.name == options.interface:
             return Live(interface, every)
     close = get_close_matches(options.interface, [one.name for one in every], n=1)
     hint = f'did you mean "{close[0]}"? ' if close else ""
-    raise UsageError(f'there is no interface "{options.interface}"; {hint}{_existing(every)}')
+    raise UsageError(f'unknown interface "{options.interface}"; {hint}{_existing(every)}')
 
 
 def _existing(every: tuple[Interface, ...]) -> str:
-    return f"interfaces: {', '.join(interface.name for interface in every)}"
+    return f"available interfaces: {', '.join(interface.name for interface in every)}"
 
 
 def _protocols(options: argparse.Namespace) -> tuple[Dialect, ...]:
@@ -137,7 +142,10 @@ def _protocols(options: argparse.Namespace) -> tuple[Dialect, ...]:
     if options.protocol is not None:
         other = [group for group in options.groups if Dialect.of(group) is not options.protocol]
         if other:
-            raise UsageError(f"--group {other[0]} is not a group of {options.protocol.name}")
+            raise UsageError(
+                f"--group {other[0]} is not an {options.protocol.name} group; it does not match the "
+                "selected IP version"
+            )
         return (options.protocol,)
     named = {Dialect.of(group) for group in options.groups}
     return tuple(dialect for dialect in EVERY_PROTOCOL if dialect in named) or EVERY_PROTOCOL
@@ -175,7 +183,8 @@ class Printer:
     def _has_room(self) -> bool:
         self._events += 1
         if self._events == MOST_EVENTS + 1:
-            print(f"more than {MOST_EVENTS} events: the rest is only in the summary", file=sys.stderr)  # noqa: T201
+            message = f"more than {MOST_EVENTS} events; further events appear only in the summary"
+            print(message, file=sys.stderr)  # noqa: T201
         return self._events <= MOST_EVENTS
 
 
@@ -215,51 +224,64 @@ def parser() -> argparse.ArgumentParser:
         formatter_class=argparse.RawDescriptionHelpFormatter,
         allow_abbrev=False,
     )
-    parser.add_argument("interface", metavar="IFACE", nargs="?", help="the interface to listen to")
+    parser.add_argument("interface", metavar="IFACE", nargs="?", help="the interface to listen on")
     parser.add_argument(
         "--for", dest="for_s", metavar="TIME", type=_duration, default=DEFAULT_S,
-        help="how long: 250ms, 130s, 10m, 1h; default 130s, at most 24h",
+        help="how long to listen, for example 250ms, 130s, 10m or 1h (default: 130s, maximum: 24h)",
     )  # fmt: skip
-    parser.add_argument("--count", metavar="N", type=_count, help="end after N general queries")
+    parser.add_argument("--count", metavar="N", type=_count, help="stop after receiving N general queries")
     parser.add_argument(
         "--group", dest="groups", metavar="G", type=_group, action="append", default=[],
-        help="only this group, and queries about it; may be repeated",
+        help="show only this group and the queries that apply to it; can be repeated",
     )  # fmt: skip
     family = parser.add_mutually_exclusive_group()
     family.add_argument(
-        "-4", dest="protocol", action="store_const", const=Dialect.IGMP, help="only IPv4: IGMP"
+        "-4", dest="protocol", action="store_const", const=Dialect.IGMP, help="show only IPv4 (IGMP)"
     )
-    family.add_argument("-6", dest="protocol", action="store_const", const=Dialect.MLD, help="only IPv6: MLD")
-    parser.add_argument("--read", metavar="FILE", type=Path, help="read a capture instead (pcap, Ethernet)")
+    family.add_argument(
+        "-6", dest="protocol", action="store_const", const=Dialect.MLD, help="show only IPv6 (MLD)"
+    )
+    parser.add_argument(
+        "--read",
+        metavar="FILE",
+        type=Path,
+        help="read frames from a capture file (pcap, Ethernet) instead of an interface",
+    )
     parser.add_argument(
         "--json",
         action="store_true",
-        help="the summary as one JSON object; with -v also one line for each event",
+        help="print the summary as a JSON object; with -v, also print one JSON line per event",
     )
     parser.add_argument(
         "-v",
         "--verbose",
         action="count",
         default=0,
-        help="show renewed memberships and link-local groups too",
+        help="also show membership renewals and link-local groups",
     )
-    parser.add_argument("-q", "--quiet", action="store_true", help="no progress on stderr")
+    parser.add_argument("-q", "--quiet", action="store_true", help="do not print progress on stderr")
     return parser
 
 
 def _duration(text: str) -> float:
     match = _DURATION.fullmatch(text)
     if match is None:
-        raise argparse.ArgumentTypeError(f'"{text[:40]}" is not a time; write 250ms, 130s, 10m or 1h')
+        raise argparse.ArgumentTypeError(
+            f'"{text[:40]}" is not a valid duration; use a value such as 250ms, 130s, 10m or 1h'
+        )
     found = float(match[1]) * _UNITS[match[2]]
     if not 0 < found <= LONGEST_S:
-        raise argparse.ArgumentTypeError(f'"{text[:40]}" must be more than 0 and at most 24h')
+        raise argparse.ArgumentTypeError(
+            f'"{text[:40]}" is out of range; the duration must be greater than 0 and at most 24h'
+        )
     return found
 
 
 def _count(text: str) -> int:
     if not re.fullmatch(r"[1-9][0-9]{0,8}", text):
-        raise argparse.ArgumentTypeError(f'"{text[:40]}" is not a number of queries: write 1 or more')
+        raise argparse.ArgumentTypeError(
+            f'"{text[:40]}" is not a valid query count; use an integer of 1 or more'
+        )
     return int(text)
 
 
@@ -267,8 +289,8 @@ def _group(text: str) -> Address:
     try:
         address = ip_address(text)
     except ValueError:
-        raise argparse.ArgumentTypeError(f'"{text[:60]}" is not an address') from None
+        raise argparse.ArgumentTypeError(f'"{text[:60]}" is not a valid IP address') from None
     if not address.is_multicast:
-        groups = "those are in 224.0.0.0/4 and ff00::/8"
-        raise argparse.ArgumentTypeError(f"{address} is not a multicast group: {groups}")
+        groups = "use an address in 224.0.0.0/4 or ff00::/8"
+        raise argparse.ArgumentTypeError(f"{address} is not a multicast group; {groups}")
     return address

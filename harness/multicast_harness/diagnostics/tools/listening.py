@@ -83,7 +83,9 @@ class Live:
         self._ports = [one.name for one in every if one.master == interface.index]
         self._stack = (interface.name, *(one.name for one in above(interface, every)))
         if not interface.up:
-            raise HostError(f"{self.name} is down and hears nothing", f"ip link set {self.name} up")
+            raise HostError(
+                f"cannot listen on {self.name}: the interface is down", f"ip link set {self.name} up"
+            )
 
     def own(self) -> tuple[Address, ...]:
         """Return the groups joined on the interface and on its upper devices, such as its bridge
@@ -100,8 +102,14 @@ class Live:
         finally:
             session.close()
         lost = tuple(
-            Lacking(count=count, what=f"of {what} that arrived faster than they could be read")
-            for count, what in ((session.ear.lost_messages, "messages"), (session.ear.lost_data, "data"))
+            Lacking(
+                count=count,
+                what=f"dropped by the capture socket because {what} arrived faster than they could be read",
+            )
+            for count, what in (
+                (session.ear.lost_messages, "control messages"),
+                (session.ear.lost_data, "data packets"),
+            )
             if count
         )
         return interrupted, listener.summary(session.listened_s, lost, (*self._notes(), *session.notes))
@@ -113,19 +121,24 @@ class Live:
             raise HostError(f"capturing on {self.name} is not permitted", _cure()) from error
         except OSError as error:
             if error.errno == errno.EAFNOSUPPORT:
-                raise HostError("this kernel has no packet sockets", "modprobe af_packet") from error
+                raise HostError(
+                    "this kernel does not support packet sockets", "modprobe af_packet"
+                ) from error
             raise HostError(
                 f"cannot listen on {self.name}: {error.strerror}", "check the interface: ip -d link"
             ) from error
 
     def _notes(self) -> Iterator[str]:
         if not self._running:
-            yield f"{self.name} had no carrier at the start: without a link nothing can be heard"
+            yield (
+                f"{self.name} had no carrier when listening started; no frames can be received while the "
+                "link is down"
+            )
         if self._kind == "bridge":
             ports = f" ({', '.join(self._ports)})" if self._ports else ""
             yield (
-                f"{self.name} is a bridge, and passes only a part of the traffic to this host; to hear what "
-                f"the switch sends, listen on the bridge's port{ports}"
+                f"{self.name} is a bridge and passes only some traffic up to this host; to see "
+                f"everything that the switch sends, listen on a bridge port{ports}"
             )
 
 
@@ -232,8 +245,9 @@ class ProgressLine:
 def _cure() -> str:
     python = Path(sys.executable).resolve()
     return (
-        f"run as root, or give this Python the right: setcap cap_net_raw+ep {python}, or, for interfaces of "
-        "a network namespace of your own: unshare --user --map-root-user --net"
+        "run as root, or grant CAP_NET_RAW to this Python interpreter with `setcap cap_net_raw+ep "
+        f"{python}`; to listen in your own network namespace instead, use `unshare --user "
+        "--map-root-user --net`"
     )
 
 
@@ -277,19 +291,19 @@ class Capture:
                         began_s = captured.time_s
                     yield max(captured.time_s - began_s, 0.0), captured.frame
         except OSError as error:
-            raise BadCaptureError(f"{self.name} cannot be read: {error.strerror}") from error
+            raise BadCaptureError(f"cannot read {self.name}: {error.strerror}") from error
         except Malformed as error:
             if began_s is None:
-                hint = "write one with: tcpdump -i IFACE -w FILE"
+                hint = "create a capture with: tcpdump -i IFACE -w FILE"
                 raise BadCaptureError(f"{self.name}: {error}; {hint}") from error
-            notes.append(f"{error}: the rest is missing")
+            notes.append(f"{error}; the rest of the capture could not be read")
 
     def _refuse_pcapng(self, file: BinaryIO) -> None:
         if file.read(len(_PCAPNG)) == _PCAPNG:
             old, new = shlex.quote(str(self._path)), shlex.quote(str(self._converted_path()))
             raise BadCaptureError(
-                f"{self.name} is pcapng, but only pcap can be read; convert it: "
-                f"editcap -F pcap {old} {new}, or tcpdump -r {old} -w {new}"
+                f"{self.name} is a pcapng file, but only pcap is supported; convert it with editcap -F "
+                f"pcap {old} {new}, or tcpdump -r {old} -w {new}"
             )
         file.seek(0)
 

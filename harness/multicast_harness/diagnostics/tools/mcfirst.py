@@ -20,7 +20,7 @@ def main(words: Sequence[str] | None = None) -> int:
 
 
 def _listen(asked: Arguments) -> int:
-    assert asked.port is not None, "the command line has a port"
+    assert asked.port is not None, "argument parsing guarantees that a port is set"
     source: Address | None = None
     if len(asked.names) == 1:
         joined = group(asked.names[0], asked.version)

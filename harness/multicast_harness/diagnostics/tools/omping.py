@@ -42,7 +42,7 @@ def main(words: Sequence[str] | None = None) -> int:
         asked = arguments(sys.argv[1:] if words is None else words)
         if asked.shows_version:
             name, version = SERVER_INFO.decode().split()
-            write(f"{name} version {version} (spoken by mcast {multicast_harness.__version__})")
+            write(f"{name} version {version} (implemented by mcast {multicast_harness.__version__})")
             return 0
         require_linux_for_tool("omping")
         config, via = configuration(asked, own_addresses(), os.getpid())
@@ -81,7 +81,7 @@ def _run(asked: Arguments, config: OmpingConfig, via: Via) -> int:
         if not opened:
             write(f"omping: Can't create/bind unicast socket: {error.strerror}", error=True)
             return _USAGE
-        write(f"omping: Cannot receive message, or join: {error.strerror}", error=True)
+        write(f"omping: Cannot receive message or join group: {error.strerror}", error=True)
         return _BROKE
     if asked.json:
         write(json.dumps(result.as_json(status)))

@@ -29,22 +29,28 @@ from multicast_harness.net.sockets.groups import Via
 from multicast_harness.net.sockets.local_addresses import OwnAddress
 from multicast_harness.net.wire.membership import Address
 
-_HELP = """Test unicast and multicast between hosts: run it on all of them, with the same addresses.
+_HELP = """Test unicast and multicast connectivity between hosts. Run it on every host with the same
+list of addresses.
 
-It works together with omping 0.0.5 and prints the same lines. One of the addresses must be this host's own;
-that address alone tests only this host. Each host reports what it received. The last lines name the probable
-cause of losses; -qq leaves them out.
+This command interoperates with omping 0.0.5 and uses the same output format. One of the addresses must
+belong to this host. If it is the only address, only this host is tested. Each host reports the replies
+that it received. The final lines give the probable cause of any loss; use -qq to omit them.
 """
 _EXAMPLES = """examples:
-  omping 10.0.0.1 10.0.0.2 10.0.0.3                     on all three, until Ctrl-C
-  omping -c 10000 -i 0.001 -F -q 10.0.0.1 10.0.0.2      a burst of ten seconds
-  omping -c 600 -i 1 -q 10.0.0.1 10.0.0.2               ten minutes, until memberships have aged out
-  omping -m 239.192.1.1 -T 30 node1 node2               another group, for 30 s
-  omping -M ssm node1 node2                             source-specific multicast
-  omping -VV node1 node2                                the peers' versions
+  omping 10.0.0.1 10.0.0.2 10.0.0.3                     run on all three hosts, until Ctrl-C
+  omping -c 10000 -i 0.001 -F -q 10.0.0.1 10.0.0.2      send a ten-second burst
+  omping -c 600 -i 1 -q 10.0.0.1 10.0.0.2               run for ten minutes to detect membership expiry
+  omping -m 239.192.1.1 -T 30 node1 node2               test a different group for 30 s
+  omping -M ssm node1 node2                             use source-specific multicast
+  omping -VV node1 node2                                print the version of each peer
 
-Ctrl-C ends it and prints the summary; a third Ctrl-C ends it at once. SIGUSR1 prints the summary and goes on.
-Exit codes: 0 finished, whatever was lost   1 usage, or sockets cannot be opened   2 receiving failed
+Ctrl-C stops the test and prints the summary. A third Ctrl-C exits immediately.
+SIGUSR1 prints the summary without stopping the test.
+
+exit codes:
+  0  the test finished, with or without loss
+  1  usage error, or a socket could not be opened
+  2  an error occurred while receiving
 """
 _LEAST_BUFFER_BYTES = 2048
 _MOST_S = (2**31 - 1) / 1000
@@ -101,36 +107,113 @@ def parser() -> argparse.ArgumentParser:
         allow_abbrev=False,
     )
     add = made.add_argument
-    add("hosts", nargs="*", metavar="ADDRESS", help="this host and the others, by address or name")
-    add("-4", dest="v4", action="store_true", help="IPv4")
-    add("-6", dest="v6", action="store_true", help="IPv6")
+    add("hosts", nargs="*", metavar="ADDRESS", help="addresses or names of all hosts, including this host")
+    add("-4", dest="v4", action="store_true", help="use IPv4")
+    add("-6", dest="v6", action="store_true", help="use IPv6")
     add(
         "-c",
         dest="count",
         metavar="N",
-        help="number of queries to each peer; a peer that never answers gets none",
+        help="number of queries to send to each peer; no queries are sent to a peer that never responds",
     )
-    add("-i", dest="period", metavar="S", help="seconds between two queries (1; less needs -F, 0 needs -FF)")
-    add("-T", dest="timeout", metavar="S", help="end after S seconds, whatever has arrived")
-    add("-M", dest="mode", metavar="MODE", help="asm: any source; ssm: single sources; ipbc: broadcast")
-    add("-m", dest="group", metavar="GROUP", help="the group (232.43.211.234, or ff3e::4321:1234)")
-    add("-p", dest="port", metavar="PORT", help="UDP port of all hosts (4321)")
-    add("-t", dest="hops", metavar="TTL", help="TTL of what is sent (64; less needs -F)")
-    add("-O", dest="role", metavar="ROLE", help="normal, or client: send queries, but do not answer")
-    add("-q", dest="quiet", action="count", default=0, help="no line for each answer; -qq: the summary only")
-    add("-C", dest="averages", action="store_true", help="mean and loss with each answer")
-    add("-D", dest="duplicates", action="store_true", help="do not look for duplicates")
-    add("-E", dest="stays", action="store_true", help="do not end when no peer is left")
-    add("-F", dest="force", action="count", default=0, help="allow what is not recommended; -FF: -i 0")
-    add("-r", dest="rate", metavar="S", help="answer a peer at most once in S seconds (as -i; 0: always)")
     add(
-        "-w", dest="wait", metavar="S", help="at the end, tell peers to stop for S seconds (-1: until Ctrl-C)"
+        "-i",
+        dest="period",
+        metavar="S",
+        help="interval between queries in seconds (default: 1; less than 1 requires -F, and 0 requires -FF)",
     )
-    add("-R", dest="receive", metavar="BYTES", help="receive buffer of the sockets, at least 2048")
-    add("-S", dest="send", metavar="BYTES", help="send buffer; the larger value is used for both")
-    add("-V", dest="versions", action="count", default=0, help="this version; -VV: the peers' versions")
-    add("-v", dest="verbose", action="count", default=0, help="more messages, on standard error")
-    add("--json", action="store_true", help="one JSON object at the end; the lines go to standard error")
+    add(
+        "-T",
+        dest="timeout",
+        metavar="S",
+        help="exit after S seconds, regardless of how many replies were received",
+    )
+    add(
+        "-M",
+        dest="mode",
+        metavar="MODE",
+        help="transport: asm (any-source multicast), ssm (source-specific multicast) or ipbc (broadcast)",
+    )
+    add(
+        "-m",
+        dest="group",
+        metavar="GROUP",
+        help="multicast group (default: 232.43.211.234, or ff3e::4321:1234 for IPv6)",
+    )
+    add(
+        "-p",
+        dest="port",
+        metavar="PORT",
+        help="UDP port, which must be the same on all hosts (default: 4321)",
+    )
+    add(
+        "-t",
+        dest="hops",
+        metavar="TTL",
+        help="TTL of outgoing packets (default: 64; a lower value requires -F)",
+    )
+    add(
+        "-O",
+        dest="role",
+        metavar="ROLE",
+        help="operating mode: normal, or client (send queries but do not reply to them)",
+    )
+    add(
+        "-q",
+        dest="quiet",
+        action="count",
+        default=0,
+        help="do not print a line for each reply; with -qq, print only the summary",
+    )
+    add(
+        "-C",
+        dest="averages",
+        action="store_true",
+        help="print the mean round-trip time and the loss with each reply",
+    )
+    add("-D", dest="duplicates", action="store_true", help="disable duplicate detection")
+    add("-E", dest="stays", action="store_true", help="keep running after all peers have finished")
+    add(
+        "-F",
+        dest="force",
+        action="count",
+        default=0,
+        help="allow option values that are not recommended; use -FF to allow -i 0",
+    )
+    add(
+        "-r",
+        dest="rate",
+        metavar="S",
+        help="reply to each peer at most once every S seconds (default: same as -i; 0 disables the limit)",
+    )
+    add(
+        "-w",
+        dest="wait",
+        metavar="S",
+        help="before exiting, keep sending stop messages to peers for S seconds (-1: until Ctrl-C)",
+    )
+    add("-R", dest="receive", metavar="BYTES", help="socket receive buffer size in bytes (minimum: 2048)")
+    add(
+        "-S",
+        dest="send",
+        metavar="BYTES",
+        help="socket send buffer size in bytes; the larger of -R and -S is used for both buffers",
+    )
+    add(
+        "-V",
+        dest="versions",
+        action="count",
+        default=0,
+        help="print the version; with -VV, print the version of each peer",
+    )
+    add(
+        "-v", dest="verbose", action="count", default=0, help="print more detailed messages on standard error"
+    )
+    add(
+        "--json",
+        action="store_true",
+        help="print the result as a JSON object on exit, and send the text output to standard error",
+    )
     return made
 
 
@@ -142,18 +225,18 @@ def arguments(words: Sequence[str]) -> Arguments:
     period_s = read.seconds("period", "-i", DEFAULT_PERIOD_S)
     hops = read.whole("hops", "-t", 1, 255) or DEFAULT_HOPS
     if not found.force and period_s < DEFAULT_PERIOD_S:
-        mistakes.append(f"-i {found.period}: less than 1 s needs -F")
+        mistakes.append(f"-i {found.period}: an interval below 1 s requires -F")
     elif found.force == 1 and period_s == 0:
-        mistakes.append(f"-i {found.period}: less than 1 ms needs -FF")
+        mistakes.append(f"-i {found.period}: an interval below 1 ms requires -FF")
     if not found.force and hops < DEFAULT_HOPS:
-        mistakes.append(f"-t {hops}: less than {DEFAULT_HOPS} needs -F")
+        mistakes.append(f"-t {hops}: a TTL below {DEFAULT_HOPS} requires -F")
     mode = read.choice("mode", "-M", TransportMethod, TransportMethod.ASM)
     if found.v4 and found.v6:
-        mistakes.append("-4 and -6 exclude each other")
+        mistakes.append("-4 and -6 are mutually exclusive")
     if mode is TransportMethod.IPBC and found.v6:
-        mistakes.append("-M ipbc: there is no broadcast with -6")
+        mistakes.append("-M ipbc cannot be used with -6, because IPv6 has no broadcast")
     if not found.hosts and found.versions != 1:
-        mistakes.append("at least one address is needed, this host's own")
+        mistakes.append("no address specified; at least the address of this host is required")
     role = read.choice("role", "-O", OmpingRole, OmpingRole.NORMAL)
     made = Arguments(
         hosts=tuple(found.hosts),
@@ -210,7 +293,7 @@ class _Values:
             number = math.nan
         if not math.isnan(number) and fits(number):
             return number
-        self._mistakes.append(f"{option} {text}: not {wanted}")
+        self._mistakes.append(f"{option} {text}: expected {wanted}")
         return None
 
     def seconds(self, name: str, option: str, default: float) -> float:
@@ -230,13 +313,13 @@ class _Values:
             name,
             option,
             lambda value: least <= value <= most and value == int(value),
-            f"a whole number from {least} to {most}",
+            f"an integer from {least} to {most}",
         )
         return None if number is None else int(number)
 
     def count(self) -> int | None:
         """Parse ``-c``, which may be written as 1e4."""
-        number = self._number("count", "-c", lambda value: 1 <= value < _COUNT_LIMIT, "a count from 1 on")
+        number = self._number("count", "-c", lambda value: 1 <= value < _COUNT_LIMIT, "a count of at least 1")
         return None if number is None else int(number)
 
     def buffer(self, name: str, option: str) -> int:
@@ -251,11 +334,11 @@ class _Values:
             return default if text is None else words[text]
         close = get_close_matches(text, words, n=1)
         hint = f"; did you mean {close[0]}?" if close else ""
-        self._mistakes.append(f"{option} {text}: none of {', '.join(words)}{hint}")
+        self._mistakes.append(f"{option} {text}: expected one of {', '.join(words)}{hint}")
         return default
 
 
-# --- what it means on this host ---------------------------------------------------------------------------
+# --- address resolution -------------------------------------------------------------------------------------
 
 
 def configuration(asked: Arguments, own: Sequence[OwnAddress], pid: int) -> tuple[OmpingConfig, Via]:
@@ -269,13 +352,13 @@ def configuration(asked: Arguments, own: Sequence[OwnAddress], pid: int) -> tupl
     for name, addresses in found:
         address = next((one for one in addresses if one.version == version), None)
         if address is None:
-            raise UsageError([f"{name} has no address of IPv{version}"], usage=False)
+            raise UsageError([f"{name} has no IPv{version} address"], usage=False)
         if address.is_loopback:
             raise UsageError([f"{name} is a loopback address, which cannot be tested"], usage=False)
         peers.setdefault(address, Peer(name=name, address=address))
     local = next((one for address in peers for one in own if one.address == address), None)
     if local is None:
-        raise UsageError(["none of the addresses is one of this host's own"], usage=False)
+        raise UsageError(["none of the specified addresses belongs to this host"], usage=False)
     others = tuple(peer for peer in peers.values() if peer.address != local.address)
     config = OmpingConfig(
         local=local.address,
@@ -331,7 +414,7 @@ def _version(
         if any(one in here for _, addresses in found for one in addresses if one.version == version)
     ]
     if not common:
-        raise UsageError(["the addresses are not all of IPv4, and not all of IPv6"], usage=False)
+        raise UsageError(["the addresses must be either all IPv4 or all IPv6"], usage=False)
     return (reachable or common)[0]
 
 
@@ -339,14 +422,18 @@ def _group(asked: Arguments, version: int, local: OwnAddress) -> Address | None:
     group = None if asked.group is None else _read_address(asked.group)
     if asked.mode is TransportMethod.IPBC:
         if local.broadcast is None:
-            raise UsageError([f"the interface of {local.address} has no broadcast address"], usage=False)
+            raise UsageError(
+                [f"the interface with address {local.address} has no broadcast address"], usage=False
+            )
         if group not in (None, local.broadcast):
-            raise UsageError([f"-m {group}: this host's broadcast address is {local.broadcast}"])
+            raise UsageError([f"-m {group}: expected this host's broadcast address, {local.broadcast}"])
         return local.broadcast
     if group is not None and not group.is_multicast:
         raise UsageError([f"-m {group}: not a multicast address"], usage=False)
     if group is not None and group.version != version:
-        raise UsageError([f"-m {group}: not an address of IPv{version}, as was asked for"], usage=False)
+        raise UsageError(
+            [f"-m {group}: expected an IPv{version} address to match the selected IP version"], usage=False
+        )
     return group
 
 
@@ -354,4 +441,4 @@ def _read_address(text: str) -> IPv4Address | IPv6Address:
     try:
         return ip_address(text)
     except ValueError as error:
-        raise UsageError([f"-m {text}: not an address"]) from error
+        raise UsageError([f"-m {text}: not a valid IP address"]) from error

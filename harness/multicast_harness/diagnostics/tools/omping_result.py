@@ -114,7 +114,7 @@ class Result:
     def _casts(self, peer: Address) -> dict[str, Any]:
         """Return a peer's unicast and multicast statistics.
 
-        It counts as answering after one unicast reply.
+        The peer counts as having responded if at least one unicast reply was received.
         """
         found = {cast: figures for (of, cast), figures in self._figures.items() if of == peer}
         unicast = found.get(Cast.UNICAST)

@@ -39,7 +39,7 @@ def run(program: Program, via: Via, listener: Listener, *, opened: Callable[[], 
     finally:
         driver.close()
         loop.close()
-    assert driver.ended is not None, "the loop waits for the end"
+    assert driver.ended is not None, "the event loop runs until the program has ended"
     return driver.ended
 
 

@@ -72,33 +72,37 @@ class Form:
 _JSON = "[ --json ]"
 _PING_OPTIONS = "[ -46v ] [ -I interface ] [ -c count ] [ -s size ]"
 _FIRST_OPTIONS = "[ -46vr ] [ -I interface ] [ -c count ] [ -t time ]"
-_OTHER_SIDE = "The host must run ssmpingd, the original or this one."
-_PING_CODES = "exit codes: 0 a multicast answer arrived   1 none did, or usage, or sockets cannot be opened"
+_OTHER_SIDE = "The destination must be running ssmpingd (either the original or mcast ssmpingd)."
+_PING_CODES = (
+    "exit codes:\n"
+    "  0  a multicast reply was received\n"
+    "  1  no multicast reply was received, the arguments are invalid, or a socket could not be opened"
+)
 
 SSMPINGD = Form(
     tool="ssmpingd",
     options="",
     usages=(_JSON,),
     names=(0,),
-    about="Answer ssmping and asmping, on UDP port 4321 of all addresses, until Ctrl-C.\n\n"
-    "An answer is never longer than its request, except for -s and -v: each client gets one longer answer\n"
-    "a second, and all clients together at most a megabyte a second.",
+    about="Reply to ssmping and asmping requests on UDP port 4321 of all addresses, until Ctrl-C.\n\n"
+    "A reply is larger than its request only if the client uses -s or -v. Such replies are limited to\n"
+    "one per second for each client, and to one megabyte per second in total.",
     examples="examples:\n"
-    "  ssmpingd                                  on host A; then on host B:\n"
-    "  asmping 224.0.2.1 ip_of_A\n\n"
-    "exit codes: 0 interrupted   1 usage, or the port is in use",
+    "  ssmpingd                                  run on host A\n"
+    "  asmping 224.0.2.1 ip_of_A                 then run on host B\n\n"
+    "exit codes:\n  0  interrupted\n  1  usage error, or the port is already in use",
 )
 SSMPING = Form(
     tool="ssmping",
     options="46vIcs",
     usages=(f"{_PING_OPTIONS} {_JSON} destination",),
     names=(1,),
-    about="Ping a host once a second; it answers by unicast and by source-specific multicast.\n"
+    about="Ping a host once per second. The host replies by unicast and by source-specific multicast.\n"
     f"{_OTHER_SIDE}",
     examples="examples:\n"
-    "  ssmping 10.0.0.1                          until Ctrl-C\n"
+    "  ssmping 10.0.0.1                          run until Ctrl-C\n"
     "  ssmping -c 10 --json node1\n"
-    "  ssmping -I eth1 -s 1000 10.0.0.1          join on eth1, answers of 1000 bytes\n\n"
+    "  ssmping -I eth1 -s 1000 10.0.0.1          join on eth1 and request 1000-byte replies\n\n"
     f"{_PING_CODES}",
 )
 ASMPING = Form(
@@ -106,11 +110,12 @@ ASMPING = Form(
     options="46vIcs",
     usages=(f"{_PING_OPTIONS} {_JSON} group destination", f"{_PING_OPTIONS} {_JSON} destination group"),
     names=(2,),
-    about=f"Ping a host once a second; it answers by unicast and to a group.\n{_OTHER_SIDE}\n"
-    "The last octet of the group becomes 234 (IPv6: the last 32 bits become 4321:1234).",
+    about=f"Ping a host once per second. The host replies by unicast and by any-source multicast.\n"
+    f"{_OTHER_SIDE}\n"
+    "The last octet of the group is replaced with 234 (for IPv6, the last 32 bits with 4321:1234).",
     examples="examples:\n"
-    "  asmping 224.0.2.1 10.0.0.1                until Ctrl-C\n"
-    "  asmping -c 300 239.192.1.1 node1          five minutes, until most memberships have aged out\n"
+    "  asmping 224.0.2.1 10.0.0.1                run until Ctrl-C\n"
+    "  asmping -c 300 239.192.1.1 node1          run for five minutes, so that most memberships expire\n"
     "  asmping -6 -I eth0 ff15::1 node1\n\n"
     f"{_PING_CODES}",
 )
@@ -119,13 +124,15 @@ MCFIRST = Form(
     options="46vrIct",
     usages=(f"{_FIRST_OPTIONS} {_JSON} [source] group port", f"{_FIRST_OPTIONS} {_JSON} group [source] port"),
     names=(2, 3),
-    about="Join a group and show the datagrams that arrive. Sends nothing.\n"
-    "Without -c and -t it ends with the first datagram.",
+    about="Join a multicast group and print the datagrams received. No datagrams are sent.\n"
+    "Unless -c or -t is given, mcfirst exits after the first datagram.",
     examples="examples:\n"
-    "  mcfirst 239.192.3.20 5405                 the first datagram, however late\n"
-    "  mcfirst -t 5 239.192.3.20 5405            all datagrams for 5 s\n"
-    "  mcfirst -r -c 1000 239.192.3.20 10.0.0.1 5405   from one source, only the rates\n\n"
-    "exit codes: 0 a datagram arrived   1 none did, or usage, or sockets cannot be opened",
+    "  mcfirst 239.192.3.20 5405                 wait indefinitely for the first datagram\n"
+    "  mcfirst -t 5 239.192.3.20 5405            print all datagrams for 5 s\n"
+    "  mcfirst -r -c 1000 239.192.3.20 10.0.0.1 5405   join one source and print only the rates\n\n"
+    "exit codes:\n"
+    "  0  a datagram was received\n"
+    "  1  no datagram was received, the arguments are invalid, or a socket could not be opened",
 )
 
 
@@ -145,14 +152,17 @@ class _Parser(argparse.ArgumentParser):
 
 
 _OPTIONS = {
-    "4": {"action": "store_true", "help": "IPv4"},
-    "6": {"action": "store_true", "help": "IPv6"},
-    "v": {"action": "store_true", "help": "ask for the server's version (mcfirst: no effect)"},
-    "r": {"action": "store_true", "help": "show only rates, not each datagram"},
-    "I": {"metavar": "interface", "help": "the interface to join on"},
-    "c": {"metavar": "count", "help": "end after this many requests, or datagrams"},
-    "s": {"metavar": "size", "help": "size of the answers in bytes"},
-    "t": {"metavar": "time", "help": "end after this many seconds"},
+    "4": {"action": "store_true", "help": "use IPv4"},
+    "6": {"action": "store_true", "help": "use IPv6"},
+    "v": {"action": "store_true", "help": "request the server's version (has no effect in mcfirst)"},
+    "r": {"action": "store_true", "help": "print only the rates, not a line for each datagram"},
+    "I": {"metavar": "interface", "help": "the interface on which to join the group"},
+    "c": {
+        "metavar": "count",
+        "help": "exit after sending this many requests (mcfirst: after receiving this many datagrams)",
+    },
+    "s": {"metavar": "size", "help": "size of the replies in bytes"},
+    "t": {"metavar": "time", "help": "exit after this many seconds"},
 }
 
 
@@ -162,14 +172,18 @@ def _parser(form: Form) -> argparse.ArgumentParser:
     for letter, settings in _OPTIONS.items():
         if letter in form.options:
             made.add_argument(f"-{letter}", dest=letter, **settings)  # type: ignore[arg-type]
-    made.add_argument("--json", action="store_true", help="one JSON object; the lines go to standard error")
+    made.add_argument(
+        "--json",
+        action="store_true",
+        help="print the result as a JSON object, and send the text output to standard error",
+    )
     return made
 
 
 def usage(form: Form) -> str:
     """Return the usage text in the format of ssmping."""
     version = SERVER_VERSION.decode().partition(" [")[0]
-    head = f"{form.tool} version {version} (spoken by mcast {multicast_harness.__version__})"
+    head = f"{form.tool} version {version} (implemented by mcast {multicast_harness.__version__})"
     return "\n".join((head, "", "Usage:", "\nor\n".join(f"{form.tool} {usage}" for usage in form.usages)))
 
 
@@ -185,7 +199,7 @@ def arguments(form: Form, words: Sequence[str]) -> Arguments:
     names = list[str](found.names)
     if len(names) not in form.names and not unknown:
         wanted = " or ".join(map(str, form.names))
-        mistakes.append(f"{wanted} {'name' if wanted == '1' else 'names'} wanted, {len(names)} given")
+        mistakes.append(f"expected {wanted} {'argument' if wanted == '1' else 'arguments'}, got {len(names)}")
     given = vars(found)
     count = _positive(given.get("c"), "Count must be positive", mistakes)
     size = _positive(given.get("s"), "Invalid size", mistakes, most=MOST_SIZE)
@@ -212,7 +226,7 @@ def arguments(form: Form, words: Sequence[str]) -> Arguments:
 
 def _unknown(word: str, known: Sequence[str]) -> str:
     close = get_close_matches(word, known, n=1)
-    return f"there is no option {word}{f'; did you mean {close[0]}?' if close else ''}"
+    return f"unknown option {word}{f'; did you mean {close[0]}?' if close else ''}"
 
 
 def _positive(text: str | None, mistake: str, mistakes: list[str], most: int | None = None) -> int | None:
@@ -230,7 +244,9 @@ def _port(text: str, mistakes: list[str]) -> int | None:
     except OSError:
         port = 0
     if not 0 < port <= _MOST_PORT:
-        mistakes.append(f"{text} is no port: neither 1 to {_MOST_PORT} nor a service of UDP")
+        mistakes.append(
+            f"invalid port {text}: expected a number from 1 to {_MOST_PORT} or a UDP service name"
+        )
         return None
     return port
 
@@ -243,7 +259,7 @@ def _index(name: str | None, mistakes: list[str]) -> int:
     except OSError:
         have = [interface for _, interface in socket.if_nameindex()]
         close = get_close_matches(name, have, n=1) or have
-        mistakes.append(f"Unknown interface {name}; there are {', '.join(close)}")
+        mistakes.append(f"Unknown interface {name}; available interfaces include {', '.join(close)}")
         return 0
 
 
@@ -281,7 +297,7 @@ def host_and_group(names: Sequence[str], version: int | None) -> tuple[HostAddre
             both = f"Both addresses cannot be {kind} addresses"
             raise CommandError(both, f"Failed to create socket for {first} {second}")
         return (other, one.address) if one.address.is_multicast else (one, other.address)
-    assert problem is not None, "a name that is found has an address"
+    assert problem is not None, "a successful lookup returns at least one address"
     raise problem
 
 
@@ -290,7 +306,7 @@ def _lookup(name: str, version: int | None) -> Iterator[HostAddress]:
     try:
         found = socket.getaddrinfo(name, None, _FAMILIES[version], socket.SOCK_DGRAM)
     except (OSError, UnicodeError) as error:
-        reason = error.strerror if isinstance(error, OSError) else "it is no name"
+        reason = error.strerror if isinstance(error, OSError) else "invalid host name"
         of = "" if version is None else f" (IPv{version})"
         problem = f"getaddrinfo failed: {reason}"
         raise CommandError(problem, f"Failed to create socket for {name}{of}") from None

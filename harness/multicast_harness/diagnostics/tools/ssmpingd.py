@@ -33,7 +33,7 @@ def _serve(asked: Arguments) -> int:
                 refused = error
                 failed("bind", error)
         if not drivers:
-            assert refused is not None, "either there is a driver or a reason why not"
+            assert refused is not None, "an error is recorded for every socket that could not be opened"
             return failed("both v4 and v6 binds failed", refused)
         until_ended(drivers, loop)
     finally:

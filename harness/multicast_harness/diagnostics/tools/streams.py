@@ -10,7 +10,7 @@ from typing import TextIO
 from multicast_harness._terminal import escape_controls
 from multicast_harness.errors import HostError
 
-_CURE = "make room, or write the result elsewhere"
+_CURE = "free up disk space, or redirect the output to another location"
 
 
 class _Stream(io.TextIOWrapper):
@@ -46,7 +46,7 @@ class _Result(_Stream):
         if isinstance(error, BrokenPipeError):
             # Drop the errno, or click would handle the error itself and exit with 1.
             raise BrokenPipeError(str(error)) from error
-        raise HostError(f"the result cannot be written: {error.strerror}", _CURE) from error
+        raise HostError(f"cannot write the output: {error.strerror}", _CURE) from error
 
 
 def prepare() -> None:

@@ -30,17 +30,17 @@ def test_peers_with_different_losses_have_a_line_each():
     )
     assert lines[0].startswith("n3: unicast 0% lost, multicast 100% lost from the start. Probable cause: ")
     assert lines[1].startswith(
-        "n4: unicast 18% lost, multicast 16% lost. Probable cause: unicast is lost too"
+        "n4: unicast 18% lost, multicast 16% lost. Probable cause: unicast is also lost"
     )
-    assert lines[2].startswith("n5 did not answer at all. Probable cause: a node does not answer at all")
+    assert lines[2].startswith("n5 did not respond. Probable cause: a node does not respond")
     assert lines[3] == "n2: unicast 0% lost, multicast 0% lost in 600 s"
 
 
 def test_good_but_short():
     (line,) = conclusion(pair("", "n2", range(1, 11), of=10))
     assert line == (
-        "n2: unicast 0% lost, multicast 0% lost in 10 s. Too early to be sure: the test lasted 10 s, and "
-        "memberships age out only after 260 s. Run `omping -c 600 -i 1 -q NODE...`"
+        "n2: unicast 0% lost, multicast 0% lost in 10 s. This result is inconclusive: the test lasted only "
+        "10 s, and memberships take 260 s to expire. Run `omping -c 600 -i 1 -q NODE...`"
     )
 
 
@@ -63,13 +63,14 @@ def test_nothing_measured_nothing_said():
 def test_nothing_heard():
     (line,) = conclusion((), (NothingHeard(group="239.192.3.20", lasted_s=10.0),))
     assert line.startswith(
-        "no datagram arrived for 239.192.3.20. Possible cause: the network carries no multicast at all"
+        "no datagrams were received for 239.192.3.20. "
+        "Possible cause: the network does not forward any multicast"
     )
 
 
 def test_too_little_to_say_why():
     (line,) = conclusion(pair("", "n2", 480))
-    assert "Too little was measured to say why" in line
+    assert "There is not enough data to determine the cause" in line
 
 
 def test_tally_of_a_run_with_a_hole():

@@ -76,8 +76,8 @@ def test_nobody_queries_and_a_switch_snoops():
     cause = diagnose((NOBODY, SWITCH))[0]
     assert cause.key == "snooping-without-querier"
     assert [one.text.partition(" (")[0] for one in cause.supports] == [
-        "no querier was heard for 130 s",
-        "snooping is on at sw1",
+        "no query was received for 130 s",
+        "snooping is enabled on sw1",
     ]
 
 
@@ -101,8 +101,8 @@ def test_ten_seconds_are_too_short_to_tell():
     facts = mesh(NODES, lambda node, peer: range(1, 11), of=10)
     assert keys(*facts) == ["short-test"]
     assert verdict(facts, diagnose(facts)) == (
-        "no fault found, but it is too early to be sure: "
-        "the test lasted 10 s, and memberships age out only after 260 s"
+        "no fault found, but the test was too short to be conclusive: "
+        "the test lasted only 10 s, and memberships take 260 s to expire"
     )
 
 
@@ -115,21 +115,21 @@ def test_nothing_to_say():
     assert verdict((), ()) == "nothing was recognised"
     assert verdict((ROUTER,), diagnose((ROUTER,))).startswith("no fault found; add the output of omping")
     lost = pair("n1", "n2", 480)
-    assert verdict(lost, diagnose(lost)).endswith("too little output to say why")
+    assert verdict(lost, diagnose(lost)).endswith("not sufficient to determine the cause")
 
 
 def test_deaf_node():
     facts = mesh(NODES, lambda node, peer: NONE if node == "n3" else ALL)
     cause = diagnose(facts)[0]
     assert cause.key == "node-deaf"
-    assert cause.supports[0].text.startswith("n3 lost the multicast from n1 and n2; n1 and n2 lost none")
+    assert cause.supports[0].text.startswith("n3 lost multicast from n1 and n2, while n1 and n2 had no loss")
 
 
 def test_mute_node():
     facts = mesh(NODES, lambda node, peer: NONE if peer == "n3" else ALL)
     cause = diagnose(facts)[0]
     assert cause.key == "node-mute"
-    assert cause.supports[0].text.startswith("n1 and n2 lost the multicast from n3, and from no other node")
+    assert cause.supports[0].text.startswith("n1 and n2 lost multicast from n3, but not from any other node")
 
 
 def test_one_report_of_a_deaf_node_fits_several():
@@ -199,7 +199,7 @@ def test_intervals_that_contradict_each_other():
     forgetful = Snooping(where="sw1", family=Family.IGMP, on=True, membership_s=125.0)
     cause = diagnose((slow, forgetful))[0]
     assert cause.key == "querier-too-slow"
-    assert "every 300 s, but memberships at sw1 age out after 125 s" in cause.supports[0].text
+    assert "every 300 s, but memberships on sw1 expire after 125 s" in cause.supports[0].text
     assert diagnose((ROUTER, forgetful)) == ()
 
 
@@ -213,7 +213,7 @@ def test_querier_of_another_vlan():
     here = QuerierSeen(family=Family.IGMP, address="10.10.0.1", vlan="10")
     facts = (here, NoQuerier(family=Family.IGMP, vlan="20"))
     assert keys(*facts) == [], "a switch has VLANs that need no querier, and nothing was lost"
-    assert "VLAN 20 has no querier, and VLAN 10 has one" in verdict(facts, diagnose(facts))
+    assert "VLAN 20 has no querier, unlike VLAN 10" in verdict(facts, diagnose(facts))
     in_20 = (
         HostAddress(where="n1", address="10.20.0.1/24", interface="eth0.20"),
         *pair("10.20.0.1", "10.20.0.2", ALL),
@@ -232,7 +232,7 @@ def test_querier_whose_port_alone_is_known():
     behind = QuerierSeen(family=Family.IGMP, address="", port="3")
     assert keys(behind, SWITCH) == []
     against = diagnose((behind, SWITCH, *mesh(NODES, lambda node, peer: FORGOTTEN)))[0].against
-    assert "one behind port 3" in " ".join(one.text for one in against)
+    assert "a device on port 3" in " ".join(one.text for one in against)
 
 
 def alone(node, **more):
@@ -285,7 +285,7 @@ def test_sizes():
 def test_flooding():
     off = Snooping(where="sw1", family=Family.IGMP, on=False)
     assert keys(off) == [], "most networks flood, and are well"
-    assert verdict((off,), ()).endswith("snooping is off, so multicast goes to every port")
+    assert verdict((off,), ()).endswith("snooping is disabled, so multicast is flooded to every port")
     assert best(GroupFlooded(group="239.192.9.9", datagrams=30)) == "snooping-off-floods"
     assert best(GroupFlooded(group="230.0.0.5", datagrams=30)) == "link-local-alias"
 
@@ -303,7 +303,7 @@ def test_absent_node():
     facts = (*pair("n1", "n2", ALL), PeerSilent(where="n1", peer="n3"))
     assert best(*facts) == "node-absent"
     found = {cause.key: cause for cause in diagnose((*facts, *pair("n2", "n3", ALL)))}
-    assert found["node-absent"].against[0].text.startswith("n3 did answer n2")
+    assert found["node-absent"].against[0].text.startswith("n3 responded to n2")
 
 
 def test_lost_unicast_is_no_matter_of_snooping():
@@ -323,7 +323,7 @@ def test_a_bad_cable_does_not_hide_that_a_node_is_mute():
     causes = diagnose(facts)
     assert causes[0].key == "node-mute"
     assert causes[-1].key == "path-loses"
-    assert "but far more multicast" in causes[-1].supports[0].text
+    assert "but multicast loss was much higher" in causes[-1].supports[0].text
 
 
 def test_one_report_of_a_mute_node_behind_a_bad_cable():
@@ -340,7 +340,7 @@ def test_a_share_of_a_fast_stream_is_lost(interval_s, lost):
         for one in pair("n1", peer, 10_000 - lost, of=10_000, interval_s=interval_s, first=1)
     ]
     assert keys(*facts) == ["rate-limit"]
-    assert "all unicast arrived" in diagnose(facts)[0].supports[0].text
+    assert "there was no unicast loss" in diagnose(facts)[0].supports[0].text
 
 
 def test_a_share_of_a_slow_stream_is_lost():

@@ -36,9 +36,9 @@ def found(key: str, *facts: Fact) -> Cause | None:
 @pytest.mark.parametrize(
     ("membership_s", "text"),
     [
-        (100.0, "there is a query every 125 s, but memberships at sw1 age out after 100 s"),
-        (125.0, "there is a query every 125 s, but memberships at sw1 age out after 125 s"),
-        (130.0, "hosts take up to 10 s, and memberships at sw1 age out after 130 s"),
+        (100.0, "queries are sent every 125 s, but memberships on sw1 expire after 100 s"),
+        (125.0, "queries are sent every 125 s, but memberships on sw1 expire after 125 s"),
+        (130.0, "hosts may take 10 s to respond, and memberships on sw1 expire after 130 s"),
     ],
 )
 def test_a_switch_that_forgets_before_the_next_answers(membership_s: float, text: str) -> None:
@@ -65,7 +65,7 @@ def test_a_querier_that_asks_less_often_than_switches_usually_keep_members() -> 
     lost = pair("n1", "n2", 566)
     cause = diagnose((*lost, slow))[0]
     assert cause.key == "querier-too-slow"
-    assert "a query every 300 s, but memberships at sw1 age out after 260 s" in cause.supports[0].text
+    assert "queries are sent every 300 s, but memberships on sw1 expire after 260 s" in cause.supports[0].text
     assert found("querier-too-slow", slow) is None
     assert found("querier-too-slow", *lost, replace(slow, query_interval_s=125.0)) is None
 
@@ -84,7 +84,7 @@ def test_a_configuration_with_a_querier_in_another_vlan_than_the_clusters() -> N
 def test_router_ports_that_age_before_the_next_query() -> None:
     cause = found("querier-too-slow", ROUTER, replace(SWITCH, membership_s=260.0, router_port_s=105.0))
     assert cause is not None
-    assert "router ports at sw1 age out after 105 s" in cause.supports[0].text
+    assert "router ports on sw1 expire after 105 s" in cause.supports[0].text
     assert found("querier-too-slow", ROUTER, replace(SWITCH, membership_s=260.0, router_port_s=260.0)) is None
 
 
@@ -104,7 +104,9 @@ def test_a_capture_shows_who_does_not_yield() -> None:
     assert [(one.address, one.after_losing) for one in queriers] == [("10.1.0.1", 0), ("10.1.0.9", 4)]
     cause = found("several-queriers", *queriers)
     assert cause is not None
-    assert cause.supports[0].text.startswith("10.1.0.9 sends queries although 10.1.0.1 does")
+    assert cause.supports[0].text.startswith(
+        "10.1.0.9 keeps sending queries although 10.1.0.1 is also active"
+    )
 
 
 def test_an_election_and_a_querier_that_takes_over_are_no_fault() -> None:
@@ -147,7 +149,7 @@ def test_a_switch_that_reads_igmpv2_where_hosts_are_asked_in_igmpv3() -> None:
     )
     cause = found("reports-not-understood", ROUTER, *read(comware).facts)
     assert cause is not None
-    assert "sw1 in VLAN 20 reads version 2 at most" in cause.supports[0].text
+    assert "sw1 in VLAN 20 only supports up to version 2" in cause.supports[0].text
     assert found("reports-not-understood", replace(ROUTER, version=2), *read(comware).facts) is None
     newer = comware.replace("Version: 2", "Version: 3")
     assert found("reports-not-understood", ROUTER, *read(newer).facts) is None

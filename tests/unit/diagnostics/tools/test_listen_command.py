@@ -67,8 +67,8 @@ def test_a_capture_without_one_says_so_and_what_it_fits(capture, capsys):
     out = capsys.readouterr().out
     assert "IGMP: no querier heard for 130 s\n" in out
     assert "MLD: no querier heard for 130 s\n" in out
-    assert "snooping without a querier: no querier was heard for 130 s" in out
-    assert "fix: turn on a querier in this VLAN" in out
+    assert "snooping without a querier: no query was received for 130 s" in out
+    assert "fix: enable a querier in this VLAN" in out
 
 
 def test_too_short_a_time_fits_nothing(capture, capsys):
@@ -126,13 +126,19 @@ def test_a_capture_that_is_cut_is_read_up_to_there(capture, capsys):
     path = Path(capture((0, QUERY), (1, QUERY)))
     path.write_bytes(path.read_bytes()[:-3])
     assert main(["--read", str(path)]) == ExitCode.PASSED
-    assert "the capture ends inside a frame: the rest is missing" in capsys.readouterr().out
+    assert (
+        "the capture ends inside a frame; the rest of the capture could not be read"
+        in capsys.readouterr().out
+    )
 
 
 @pytest.mark.parametrize(
     ("content", "told"),
     [
-        (b"\x0a\x0d\x0d\x0a" + bytes(40), "pcapng, but only pcap can be read; convert it: editcap -F pcap"),
+        (
+            b"\x0a\x0d\x0d\x0a" + bytes(40),
+            "pcapng file, but only pcap is supported; convert it with editcap -F pcap",
+        ),
         (struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 113), "link type 113 is not Ethernet"),
         (b"listened for 130 s, and wrote it down", "the file is not a pcap capture"),
         (b"", "the file is too short"),
@@ -150,18 +156,18 @@ def test_files_that_cannot_be_read(content, told, tmp_path, capsys):
 @pytest.mark.parametrize(
     ("arguments", "told"),
     [
-        ((), "name an interface, or --read FILE; interfaces: lo"),
-        (("lo0",), 'there is no interface "lo0"; did you mean "lo"?'),
-        (("lo", "--for", "130"), '"130" is not a time; write 250ms, 130s, 10m or 1h'),
-        (("lo", "--for", "0s"), "must be more than 0"),
+        ((), "specify an interface or --read FILE; available interfaces: lo"),
+        (("lo0",), 'unknown interface "lo0"; did you mean "lo"?'),
+        (("lo", "--for", "130"), '"130" is not a valid duration; use a value such as 250ms, 130s, 10m or 1h'),
+        (("lo", "--for", "0s"), "must be greater than 0"),
         (("lo", "--for", "25h"), "at most 24h"),
-        (("lo", "--count", "0"), '"0" is not a number of queries: write 1 or more'),
+        (("lo", "--count", "0"), '"0" is not a valid query count; use an integer of 1 or more'),
         (("lo", "--group", "10.0.0.1"), "10.0.0.1 is not a multicast group"),
-        (("lo", "--group", "all"), '"all" is not an address'),
-        (("lo", "-6", "--group", "239.1.1.1"), "--group 239.1.1.1 is not a group of MLD"),
+        (("lo", "--group", "all"), '"all" is not a valid IP address'),
+        (("lo", "-6", "--group", "239.1.1.1"), "--group 239.1.1.1 is not an MLD group"),
         (("lo", "-4", "-6"), "not allowed with"),
-        (("lo", "--read", "x.pcap"), "leave out lo"),
-        (("--read", "/nowhere/x.pcap"), "cannot be read: No such file"),
+        (("lo", "--read", "x.pcap"), "remove the argument lo"),
+        (("--read", "/nowhere/x.pcap"), "cannot read /nowhere/x.pcap: No such file"),
         (("lo", "--cuont", "3"), "--cuont"),
     ],
 )
@@ -176,7 +182,7 @@ def test_help_has_examples_and_exit_codes(capsys):
     assert main(["--help"]) == ExitCode.PASSED
     out = capsys.readouterr().out
     assert "mcast listen eth0 --count 1" in out
-    assert "0 a querier was heard" in out
+    assert "0  a querier was detected" in out
 
 
 def test_needs_the_standard_library_only(tmp_path):

@@ -149,28 +149,31 @@ def test_an_address_that_is_given_twice_is_one():
 @pytest.mark.parametrize(
     ("words", "mistake"),
     [
-        (("-i", "0.5"), "-i 0.5: less than 1 s needs -F"),
-        (("-i", "0"), "-i 0: less than 1 s needs -F"),
-        (("-F", "-i", "0"), "-i 0: less than 1 ms needs -FF"),
-        (("-F", "-i", "0.0001"), "-i 0.0001: less than 1 ms needs -FF"),
-        (("-t", "8"), "-t 8: less than 64 needs -F"),
-        (("-t", "0"), "-t 0: not a whole number from 1 to 255"),
-        (("-t", "64.5"), "-t 64.5: not a whole number from 1 to 255"),
-        (("-c", "0"), "-c 0: not a count from 1 on"),
-        (("-c", "nan"), "-c nan: not a count from 1 on"),
-        (("-T", "soon"), "-T soon: not a number of seconds"),
-        (("-w", "-2"), "-w -2: not a number of seconds"),
-        (("-r", "1e99"), "-r 1e99: not a number of seconds"),
-        (("-p", "65536"), "-p 65536: not a whole number from 1 to 65535"),
-        (("-R", "2047"), "-R 2047: not a whole number from 2048 to 2147483647"),
-        (("-M", "smm"), "-M smm: none of asm, ssm, ipbc; did you mean ssm?"),
-        (("-O", "server"), "-O server: none of normal, client"),
-        (("-O", "versions"), "-O versions: none of normal, client"),
-        (("-4", "-6"), "-4 and -6 exclude each other"),
-        (("-6", "-M", "ipbc"), "-M ipbc: there is no broadcast with -6"),
+        (("-i", "0.5"), "-i 0.5: an interval below 1 s requires -F"),
+        (("-i", "0"), "-i 0: an interval below 1 s requires -F"),
+        (("-F", "-i", "0"), "-i 0: an interval below 1 ms requires -FF"),
+        (("-F", "-i", "0.0001"), "-i 0.0001: an interval below 1 ms requires -FF"),
+        (("-t", "8"), "-t 8: a TTL below 64 requires -F"),
+        (("-t", "0"), "-t 0: expected an integer from 1 to 255"),
+        (("-t", "64.5"), "-t 64.5: expected an integer from 1 to 255"),
+        (("-c", "0"), "-c 0: expected a count of at least 1"),
+        (("-c", "nan"), "-c nan: expected a count of at least 1"),
+        (("-T", "soon"), "-T soon: expected a number of seconds"),
+        (("-w", "-2"), "-w -2: expected a number of seconds"),
+        (("-r", "1e99"), "-r 1e99: expected a number of seconds"),
+        (("-p", "65536"), "-p 65536: expected an integer from 1 to 65535"),
+        (("-R", "2047"), "-R 2047: expected an integer from 2048 to 2147483647"),
+        (("-M", "smm"), "-M smm: expected one of asm, ssm, ipbc; did you mean ssm?"),
+        (("-O", "server"), "-O server: expected one of normal, client"),
+        (("-O", "versions"), "-O versions: expected one of normal, client"),
+        (("-4", "-6"), "-4 and -6 are mutually exclusive"),
+        (("-6", "-M", "ipbc"), "-M ipbc cannot be used with -6, because IPv6 has no broadcast"),
         (("-m", "10.1.2.3"), "-m 10.1.2.3: not a multicast address"),
-        (("-m", "group"), "-m group: not an address"),
-        (("-M", "ipbc", "-m", "10.0.1.255"), "-m 10.0.1.255: this host's broadcast address is 10.0.0.255"),
+        (("-m", "group"), "-m group: not a valid IP address"),
+        (
+            ("-M", "ipbc", "-m", "10.0.1.255"),
+            "-m 10.0.1.255: expected this host's broadcast address, 10.0.0.255",
+        ),
         (("-6",), None),
         (("-x",), "unrecognized arguments: -x"),
         (("-c",), "argument -c: expected one argument"),
@@ -189,13 +192,19 @@ def test_all_mistakes_are_told_at_once():
 @pytest.mark.parametrize(
     ("words", "mistake"),
     [
-        ((), "at least one address is needed, this host's own"),
-        (("10.0.0.1", "10.0.0.3"), "none of the addresses is one of this host's own"),
+        ((), "no address specified; at least the address of this host is required"),
+        (("10.0.0.1", "10.0.0.3"), "none of the specified addresses belongs to this host"),
         (("127.0.0.1",), "127.0.0.1 is a loopback address, which cannot be tested"),
-        (("10.0.0.2", "fd00::1"), "the addresses are not all of IPv4, and not all of IPv6"),
-        (("-m", "ff15::1", *ALL), "10.0.0.1 has no address of IPv6"),
-        (("-4", "-m", "ff15::1", *ALL), "-m ff15::1: not an address of IPv4, as was asked for"),
-        (("-M", "ipbc", "192.0.2.9", "10.0.0.1"), "the interface of 192.0.2.9 has no broadcast address"),
+        (("10.0.0.2", "fd00::1"), "the addresses must be either all IPv4 or all IPv6"),
+        (("-m", "ff15::1", *ALL), "10.0.0.1 has no IPv6 address"),
+        (
+            ("-4", "-m", "ff15::1", *ALL),
+            "-m ff15::1: expected an IPv4 address to match the selected IP version",
+        ),
+        (
+            ("-M", "ipbc", "192.0.2.9", "10.0.0.1"),
+            "the interface with address 192.0.2.9 has no broadcast address",
+        ),
     ],
 )
 def test_what_addresses_are_refused(words, mistake):
@@ -211,8 +220,8 @@ def test_usage_ends_with_1_and_all_that_is_wrong(capsys):
     assert told.out == ""
     lines = told.err.splitlines()
     assert lines[:2] == [
-        "omping: -i 0.5: less than 1 s needs -F",
-        "omping: -M asmm: none of asm, ssm, ipbc; did you mean asm?",
+        "omping: -i 0.5: an interval below 1 s requires -F",
+        "omping: -M asmm: expected one of asm, ssm, ipbc; did you mean asm?",
     ]
     assert lines[2].startswith("usage: omping ")
 
@@ -227,7 +236,7 @@ def test_mcast_hands_all_arguments_over(capsys):
     assert execute(["omping", "-c", "0", "--json", "10.0.0.1"]) == 1
     told = capsys.readouterr()
     assert "omping version 0.0.5" in told.out
-    assert "omping: -c 0: not a count from 1 on" in told.err
+    assert "omping: -c 0: expected a count of at least 1" in told.err
 
 
 def test_help_has_examples(capsys):
@@ -242,7 +251,7 @@ def test_tools_are_known_by_name(capsys):
     assert tools.main(["ompong"]) == 1
     assert "did you mean omping?" in capsys.readouterr().err
     assert tools.main([]) == 1
-    assert "which tool?" in capsys.readouterr().err
+    assert "no tool specified" in capsys.readouterr().err
     assert tools.main(["--help"]) == 0
 
 
@@ -360,7 +369,7 @@ def test_a_peer_that_answered_nothing_is_named():
     result = Result(config)
     for cast in (Cast.UNICAST, Cast.MULTICAST):
         result.take(Figures(peer=IPv4Address("10.0.0.1"), cast=cast, sent=0, received=0), 9.0)
-    assert result.conclusion()[0].startswith("10.0.0.1 did not answer at all. ")
+    assert result.conclusion()[0].startswith("10.0.0.1 did not respond. ")
 
 
 def test_without_figures_nothing_is_concluded():

@@ -75,17 +75,17 @@ def mistakes(form, *words):
 @pytest.mark.parametrize(
     ("form", "words", "told"),
     [
-        (SSMPINGD, ["x"], ["0 names wanted, 1 given"]),
-        (SSMPING, [], ["1 name wanted, 0 given"]),
-        (ASMPING, [GROUP], ["2 names wanted, 1 given"]),
-        (MCFIRST, [GROUP], ["2 or 3 names wanted, 1 given"]),
-        (SSMPING, ["-x", HOST], ["there is no option -x"]),
-        (SSMPING, ["--jsn", HOST], ["there is no option --jsn; did you mean --json?"]),
+        (SSMPINGD, ["x"], ["expected 0 arguments, got 1"]),
+        (SSMPING, [], ["expected 1 argument, got 0"]),
+        (ASMPING, [GROUP], ["expected 2 arguments, got 1"]),
+        (MCFIRST, [GROUP], ["expected 2 or 3 arguments, got 1"]),
+        (SSMPING, ["-x", HOST], ["unknown option -x"]),
+        (SSMPING, ["--jsn", HOST], ["unknown option --jsn; did you mean --json?"]),
         (SSMPING, ["-c", "many", HOST], ["Count must be positive: many"]),
         (SSMPING, ["-s", "65536", HOST], ["Invalid size: 65536 (1 to 65535)"]),
         (MCFIRST, ["-t", "0", GROUP, "1"], ["Invalid time to run: 0"]),
-        (MCFIRST, [GROUP, "65536"], ["65536 is no port: neither 1 to 65535 nor a service of UDP"]),
-        (SSMPING, ["-c", "0", "-s", "0"], ["1 name wanted, 0 given", "Count must be positive: 0",
+        (MCFIRST, [GROUP, "65536"], ["invalid port 65536: expected a number from 1 to 65535 or a UDP service name"]),
+        (SSMPING, ["-c", "0", "-s", "0"], ["expected 1 argument, got 0", "Count must be positive: 0",
                                            "Invalid size: 0 (1 to 65535)"]),
         (SSMPING, [HOST, "-c"], ["argument -c: expected one argument"]),
     ],
@@ -96,7 +96,7 @@ def test_all_mistakes_are_told(form, words, told):
 
 def test_an_unknown_interface_is_told_with_those_that_there_are():
     (told,) = mistakes(SSMPING, "-I", "lo0", HOST)
-    assert told == "Unknown interface lo0; there are lo"
+    assert told == "Unknown interface lo0; available interfaces include lo"
 
 
 @pytest.mark.parametrize("form", FORMS, ids=[form.tool for form in FORMS])
@@ -131,7 +131,7 @@ def test_the_zone_of_a_link_local_address_is_its_interface():
         (lambda: host_and_group((GROUP, "::1"), None), "getaddrinfo failed: "),
         (lambda: unicast(GROUP, None), "Argument must be a unicast address"),
         (lambda: unicast(HOST, 6), "getaddrinfo failed: "),
-        (lambda: unicast("a" * 300, None), "getaddrinfo failed: it is no name"),
+        (lambda: unicast("a" * 300, None), "getaddrinfo failed: invalid host name"),
         (lambda: group(HOST, None), "Argument must be a multicast address"),
     ],
 )
@@ -249,7 +249,7 @@ def test_mistakes_are_told_with_the_usage(capsys):
 @pytest.mark.parametrize("tool", ["ssmpingd", "ssmping", "asmping", "mcfirst"])
 def test_mcast_hands_over(tool, capsys):
     assert execute([tool, "--no-such-option"]) == 1
-    assert capsys.readouterr().err.startswith(f"{tool}: there is no option --no-such-option\n")
+    assert capsys.readouterr().err.startswith(f"{tool}: unknown option --no-such-option\n")
     assert tools.main([tool, "--no-such-option"]) == 1
 
 

@@ -50,7 +50,7 @@ def test_outputs_of_three_hosts_say_which_of_them_is_deaf():
     assert reading.unknown == ()
     cause = diagnose(reading.facts)[0]
     assert cause.key == "node-deaf"
-    assert cause.supports[0].text.startswith("node3 lost the multicast from node1 and node2")
+    assert cause.supports[0].text.startswith("node3 lost multicast from node1 and node2")
 
 
 def test_outputs_in_files_of_their_own_say_it_too():
@@ -147,8 +147,9 @@ def test_a_paste_may_begin_and_end_between_two_answers():
         "\n".join(conclusion((), (PeerSilent(peer="n2"),))),
         "unicast 0 %, multicast 100 % lost from n2 since 262 s: looks like snooping without a querier",
         "n2 answered nothing at all: looks like a node answers nobody, neither by unicast nor by multicast",
+        "n2 did not answer at all. Probable cause: a node does not answer at all",
     ],
-    ids=["today", "today without answers", "of 0.1.0", "of 0.1.0 without answers"],
+    ids=["today", "today without answers", "of 0.1.0", "of 0.1.0 without answers", "earlier wording"],
 )
 def test_the_conclusion_of_omping_is_known(last):
     text = f"{sample('omping-that-dies.txt')}\n{last}"

@@ -98,7 +98,7 @@ def is_log_line(text: str) -> bool:
 
 
 def repetitions(text: str) -> int:
-    """Return the number of messages that a line stands for. rsyslog folds repeated messages into one line."""
+    """Return the number of messages that a line represents. rsyslog folds repeated messages into one line."""
     repeated = _REPEATED.search(text) if "message repeated" in text else None
     return int(repeated["count"]) if repeated else 1
 

@@ -1,4 +1,4 @@
-"""Recognises the signature of a mail that surrounds pasted output."""
+"""Recognises the signature of an email that surrounds pasted output."""
 
 from __future__ import annotations
 

@@ -14,8 +14,8 @@ from multicast_harness.diagnostics.diagnosis.facts import Place
 from multicast_harness.ingest.outputs.base._log_lines import is_log_line, is_routine
 from multicast_harness.ingest.outputs.base.text import Line
 
-UNKNOWN_MESSAGE = "no rule explains this log message"
-NOT_UNDERSTOOD = "the line was not understood and may matter"
+UNKNOWN_MESSAGE = "no diagnostic rule explains this log message"
+NOT_UNDERSTOOD = "the line was not recognised and may be relevant"
 _ERROR = "the line reports an error"
 _LONGEST = 4000
 
@@ -49,9 +49,9 @@ _LINK = (
     (r"^\d+: \S+ <(?=[^>]*NO-CARRIER)[^>]*>.* master ", "a bridge or bond port has no carrier"),
     (r"^\d+: \S+ <(?![^>]*\bUP\b)[^>]*>.* master ", "a bridge or bond port is down"),
     (r"^\d+: \S+ <(?![^>]*MULTICAST)(?=[^>]*BROADCAST)", "multicast is disabled on the interface"),
-    (r"\bstate (?:blocking|listening|learning)\b", "spanning tree does not forward on the port"),
+    (r"\bstate (?:blocking|listening|learning)\b", "the port is not in the spanning tree forwarding state"),
     (r"\bmcast_flood off\b|\bisolated on\b", "the bridge port restricts forwarding"),
-    (r"\bdadfailed\b", "the address is a duplicate"),
+    (r"\bdadfailed\b", "duplicate address detection failed"),
 )
 _PACEMAKER = (
     (r"\b(?:FAILED|Stopped|blocked|unmanaged)\b|(?:failed|blocked)=\"true\"", "a resource is not running"),
@@ -61,7 +61,7 @@ _FIREWALL_SECTIONS = ("iptables", "iptables -L", "nft list ruleset", "firewall-c
 _BY_SECTION = {
     "ip link": _LINK,
     "JSON of bridge or ip": (
-        (r'"NO-CARRIER"|"state": ?"(?:blocking|listening|learning)"', "an interface does not forward"),
+        (r'"NO-CARRIER"|"state": ?"(?:blocking|listening|learning)"', "an interface is not forwarding"),
         (r'"mcast_flood": ?false|"isolated": ?true', "a bridge port restricts forwarding"),
     ),
     "ip -br address": ((r"^\S+ +(?:LOWERLAYER)?DOWN ", "an interface with an address is down"),),
@@ -74,7 +74,7 @@ _BY_SECTION = {
     ),
     "corosync-cfgtool -s": (
         (r"link enabled:0", "the link is disabled"),
-        (r"status\s*= (?!.*(?:no faults|FAULTY|OK$))\S", "the ring status is not the normal one"),
+        (r"status\s*= (?!.*(?:no faults|FAULTY|OK$))\S", "the ring status is abnormal"),
     ),
     "crm_mon": _PACEMAKER,
     "crm_mon -X": _PACEMAKER,
@@ -82,12 +82,12 @@ _BY_SECTION = {
     "ping": ((r"^From |^ping: |\(DUP!\)", "ping reports an error or a duplicate"),),
     "tcpdump": (
         (r"^[1-9]\d* packets? dropped by", "the capture is incomplete"),
-        (r"\bbad igmp cksum|\bbad icmp6 cksum|\bbad cksum [1-9a-f]", "the packet has a wrong checksum"),
+        (r"\bbad igmp cksum|\bbad icmp6 cksum|\bbad cksum [1-9a-f]", "the packet has an invalid checksum"),
         (r"need to frag|packet too big|time exceeded", "the capture contains an ICMP error"),
     ),
     "mcast listen": (
         (r"although there was a query|; aged out at ", "a member did not renew its membership"),
-        (r"do two devices use|it sent no query for|use different versions", "the querier is irregular"),
+        (r"do two devices use|it sent no query for|use different versions", "the querier behaves abnormally"),
         (r"^    its query | whose report ", "the message is malformed"),
         (r"^damaged:$|^not in this summary:$", "some frames could not be evaluated"),
         (r"sent only group-specific queries", "the querier sent no general query"),
@@ -132,7 +132,7 @@ def is_prose(text: str) -> bool:
 
 
 def is_harmless_command(command: str) -> bool:
-    """Return whether the output of a command says nothing about the network."""
+    """Return whether the output of a command is irrelevant to the network."""
     return _HARMLESS_COMMAND.match(command) is not None
 
 
@@ -152,6 +152,6 @@ def unknown_gaps(lines: Iterable[Line], source: str, incidental: Container[int])
         elif is_alarming(line.text):
             yield Gap(kind=GapKind.UNEXPLAINED, reason=_ERROR, at=at)
         elif line.number in incidental:
-            yield Gap(kind=GapKind.NOT_CHECKED, reason="the lines that were not understood", at=at)
+            yield Gap(kind=GapKind.NOT_CHECKED, reason="unrecognised lines", at=at)
         else:
             yield Gap(kind=GapKind.NOT_UNDERSTOOD, reason=NOT_UNDERSTOOD, at=at)

@@ -58,7 +58,7 @@ class Shape:
     read: Callable[[Block, bool], tuple[Sheet, ...]]
     verified: bool = True
     holds: tuple[str, ...] = ()
-    """If ``begins`` can match anywhere in a line, substrings of which every matching line contains one."""
+    """A prefilter for unanchored ``begins`` patterns: every matching line contains one of these strings."""
 
 
 def shape(

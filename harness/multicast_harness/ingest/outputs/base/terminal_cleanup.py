@@ -143,6 +143,6 @@ def _unquoted(found: list[str]) -> list[str]:
     bare: list[str] = []
     for at, row in enumerate(found):
         if barred[at] and any(barred[max(0, at - 1) : at] + barred[at + 1 : at + 2]):
-            row = row[2:]  # noqa: PLW2901  what is quoted may be quoted itself
+            row = row[2:]  # noqa: PLW2901  quotes can be nested
         bare.append(_looked(_QUOTED.sub("", row)) if row.lstrip(" ").startswith(">") else row)
     return bare

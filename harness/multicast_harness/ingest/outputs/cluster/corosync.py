@@ -66,7 +66,7 @@ class _Peers:
         """Nodes that have had no link so far. kronosnet logs this for every node when it starts."""
 
     def accounts_for(self, line: Line) -> bool:
-        """Process a line, and return whether the state of its node accounts for it."""
+        """Process a log line, and return whether a node's start or planned shutdown explains it."""
         text = line.text
         if match := _SHUT_DOWN.search(text):
             self._shut_down.add(match["node"])

@@ -82,9 +82,9 @@ _OTHER_CLUSTER_TRAFFIC = re.compile(
 )
 _NFT_HOOK = re.compile(r"^table (?P<family>bridge|netdev) |\bhook (?P<hook>\w+)")
 _FORWARDED = "firewall rules that drop forwarded packets, which can include bridged multicast"
-_UNEVALUATED = "the rule drops multicast or cluster traffic that was not evaluated"
+_UNEVALUATED = "the rule drops multicast or cluster traffic of a kind that the diagnosis does not evaluate"
 _TOO_LARGE = "the ruleset is too large to evaluate"
-_NO_INTERFACES = "iptables -L without -v hides interfaces"
+_NO_INTERFACES = "iptables -L does not show interface matches without -v"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -203,7 +203,7 @@ def _evaluate_outgoing(sheet: Sheet, written: Sequence[Written], ruleset: Rulese
                 HostFilter(where=sheet.block.host, at=at, drops=what, family=family, words=words)
             )
         elif (blocked := next((result for result in found if result.passes is False), None)) is not None:
-            reason = f"the firewall drops {what.value} on some interfaces"
+            reason = f"the firewall drops {what.description} on some interfaces"
             sheet.report(_line_of(blocked.by, written, "OUTPUT"), reason)
 
 

@@ -15,7 +15,7 @@ from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
 from multicast_harness.ingest.outputs.base.text import Line
 
 _TOTEM_PORT = 5405
-_DENY_RULE = "the deny rules of firewall front ends are not evaluated"
+_DENY_RULE = "deny rules in firewalld and ufw are not evaluated"
 _ZONE = re.compile(r"^(?P<name>[\w-]+)(?: \((?:default|active|, )+\))?$")
 _ENTRY = re.compile(r"^  (?P<key>[a-z-]+(?: [a-z]+)?): ?(?P<value>.*)$")
 _PORTS = re.compile(r"\b(?P<low>\d{1,5})(?:[-:](?P<high>\d{1,5}))?/udp\b")
@@ -56,7 +56,7 @@ def _zones(sheet: Sheet) -> None:
                 where=sheet.block.host,
                 at=sheet.at(line),
                 drops=what,
-                words=f"zone {name} does not name it",
+                words=f"firewalld zone {name} has no rule that allows this traffic",
                 origins=() if len(closed) == len(known) else (*origins, Origin(drops=None)),
             )
         )
@@ -120,7 +120,7 @@ def _ufw(sheet: Sheet) -> None:
                 where=sheet.block.host,
                 at=sheet.at(first),
                 drops=what,
-                words=f"ufw's default is {policy}, and no rule accepts it",
+                words=f"ufw's default policy is {policy}, and no rule allows this traffic",
                 origins=(*origins, Origin(drops=True)) if origins else (),
             )
         )

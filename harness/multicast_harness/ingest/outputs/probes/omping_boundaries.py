@@ -67,7 +67,7 @@ def _pieces(lines: Sequence[Line]) -> Iterator[list[_Told]]:
 
 
 def _repeated(summary: Sequence[_Told], asked: int) -> set[int]:
-    """Return the line numbers at which outputs begin in a run of summaries without gaps."""
+    """Return the line numbers at which each node's output begins in a block of adjacent summaries."""
     names = [one.peer for one in summary]
     everybody = set(names)
     count = len(everybody)

@@ -55,7 +55,7 @@ class AnswerRead:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FiguresRead:
-    """A tool's final statistics for one peer and cast.
+    """A tool's final unicast or multicast statistics for one peer.
 
     ``first`` is the sequence number of the first reply, if printed. ``lasted_s`` is the duration that ssmping
     reports. Round-trip times are in seconds, and are None if none were measured.
@@ -133,7 +133,7 @@ class OmpingLines:
         return () if event is None else (event,)
 
     def close(self) -> tuple[ProbeEvent, ...]:
-        """Return the pending events, of which there are never any."""
+        """Return no events, because this parser does not buffer any."""
         return ()
 
 
@@ -329,7 +329,7 @@ class McFirstLines:
         return ()
 
     def close(self) -> tuple[ProbeEvent, ...]:
-        """Return the pending events, of which there are never any."""
+        """Return no events, because this parser does not buffer any."""
         return ()
 
 

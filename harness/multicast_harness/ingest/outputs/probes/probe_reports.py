@@ -40,21 +40,21 @@ from multicast_harness.ingest.outputs.probes.probe_lines import (
 from multicast_harness.net.protocols.probes.program import Cast
 
 _ENOUGH = 10
-"""The number of unicast replies in an excerpt from which the absence of multicast is significant."""
+"""The minimum number of unicast replies that an excerpt needs for missing multicast to count as loss."""
 _PATIENCE = 2000
-"""The request count from which a 1 s interval is implausible.
+"""The request count at which a run is no longer assumed to use a 1 s interval.
 
-Stock tests use 600 at 1 s or 10,000 at 1 ms.
+The usual tests send 600 requests at 1 s intervals or 10,000 requests at 1 ms intervals.
 """
 _WITH_VALUE = frozenset(["-c", "-i", "-m", "-M", "-O", "-p", "-r", "-R", "-S", "-T", "-t", "-w"])
 _ROUND_TRIPS = re.compile(r"^\s*[\d.]+(?:/[\d.]+){3}\s*$")
 """The end of a summary line that a mail client has wrapped."""
 _CONCLUSION = re.compile(
     r"^\S.*?: (?:unicast [\d% to]+ lost, )?(?:multi|broad)cast [\d% to]+ lost\b"
-    r"|^\S+ did not answer at all\. "
+    r"|^\S+ did not (?:respond|answer at all)\. "
     r"|^(?:unicast [\d to]+ %, )?(?:multi|broad)cast [\d to]+ % lost from |^\S+ answered nothing at all: "
 )
-"""The conclusion of ``mcast omping``, in both wordings. It is ignored, and the statistics are used."""
+"""Matches the conclusion of ``mcast omping``, in current and older releases. Only the statistics are used."""
 _REFUSED = re.compile(r"^recv failed: Connection refused|^errno=111")
 
 
@@ -179,7 +179,7 @@ class _Run:
 
 
 def _shown(tally: Tally, before: int, last: int) -> tuple[int, int]:
-    """Return the number of requests of one cast before the input, and the number within it.
+    """Return the number of requests sent before the excerpt starts, and the number within it.
 
     The input may start or end between the two replies to one request.
     """
@@ -191,7 +191,7 @@ def _shown(tally: Tally, before: int, last: int) -> tuple[int, int]:
 
 
 def _omping(block: Block, verified: bool) -> tuple[Sheet, ...]:
-    """Parse consecutive omping outputs. A new one starts when a peer is awaited or summarised again."""
+    """Parse consecutive omping outputs. A repeated waiting or summary line starts a new output."""
     reader = OmpingLines()
     runs: list[_Run] = []
     ending: set[tuple[str, Cast | None]] = set()

@@ -56,7 +56,10 @@ _VRRP = re.compile(r"\bVRRPv\d, Advertisement, (?:\(ttl \d+\), )?vrid (?P<vrid>\
 _LEAVE = re.compile(r"igmp leave|listener done|to_in,? (?:0 source|\{ \})")
 _ONE_DIRECTION = re.compile(r" -[QP] ?in\b|--direction[= ]in\b|\binbound\b")
 _MAX_UNANSWERED = 2
-"""Hosts may miss one query (RFC 9776, section 8.1), and the capture may end before they answer another."""
+"""The number of consecutive unanswered queries that is tolerated.
+
+Hosts may miss one query (RFC 9776, section 8.1), and the capture may end before they answer another.
+"""
 _EVERYBODYS = ("224.0.0.", "ff01::", "ff02::", "239.255.255.250")
 
 
@@ -134,7 +137,7 @@ class _Capture:
     def _report_gaps(self) -> None:
         for (_, _, vrid), senders in self._masters.items():
             if len(senders) > 1:
-                reason = f"{len(senders)} routers advertise themselves as master of virtual router {vrid}"
+                reason = f"{len(senders)} routers each claim to be the VRRP master of virtual router {vrid}"
                 self._sheet.report(list(senders.values())[1], reason)
         command = self._sheet.block.command
         if _CHOSEN.search(command) or _ONE_DIRECTION.search(command):
@@ -142,7 +145,7 @@ class _Capture:
         for family, queries in self._unanswered.items():
             if len(queries) > _MAX_UNANSWERED:
                 kind = GapKind.UNEXPLAINED if self._has_members.get(family) else GapKind.IF_MEMBER
-                reason = f"{len(queries)} consecutive {family.value} queries without a report"
+                reason = f"no membership report followed {len(queries)} consecutive {family.value} queries"
                 self._sheet.report(queries[0][1], reason, kind)
         for family in Family:
             queriers = [querier for (other, _), querier in self._queriers.items() if other is family]

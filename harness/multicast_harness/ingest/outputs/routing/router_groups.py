@@ -68,7 +68,7 @@ def member(sheet: Sheet, line: Line, group: str, port: str, source: str = "") ->
 
 
 def _reported(sheet: Sheet, line: Line, group: str, reporter: str | None) -> None:
-    if reporter and reporter not in {"0.0.0.0", "::"}:  # noqa: S104  read, not bound
+    if reporter and reporter not in {"0.0.0.0", "::"}:  # noqa: S104  not a bind address
         at = sheet.at(line)
         sheet.facts.append(
             GroupReported(where=sheet.block.host, at=at, group=group.lower(), source=reporter.lower())

@@ -107,7 +107,7 @@ def _querier_on(sheet: Sheet, one: _Interface, family: Family) -> None:
         return
     line, querier = one.querier
     address = querier["address"]
-    if address in {"0.0.0.0", "::", "none"}:  # noqa: S104  read, not bound
+    if address in {"0.0.0.0", "::", "none"}:  # noqa: S104  not a bind address
         return
     sheet.facts.append(
         QuerierSeen(

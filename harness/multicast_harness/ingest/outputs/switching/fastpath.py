@@ -124,7 +124,7 @@ def _own_querier(sheet: Sheet, values: dict[str, tuple[str, Line]]) -> None:
             family=Family.IGMP,
             on=None,
             querier=mode.startswith("Enable"),
-            querier_address="" if address == "0.0.0.0" else address,  # noqa: S104  read, not bound
+            querier_address="" if address == "0.0.0.0" else address,  # noqa: S104  not a bind address
             query_interval_s=number(interval[0]),
         )
     )

@@ -144,7 +144,7 @@ def _add_querier(sheet: Sheet, vlan: _Vlan) -> None:
     if "Querier Address" not in vlan.values:
         return
     address, line = vlan.values["Querier Address"]
-    if address.lower() in {"", "-", "n/a", "none", "0.0.0.0"}:  # noqa: S104  read, not bound
+    if address.lower() in {"", "-", "n/a", "none", "0.0.0.0"}:  # noqa: S104  not a bind address
         at = sheet.at(line)
         sheet.facts.append(NoQuerier(where=sheet.block.host, at=at, family=Family.IGMP, vlan=vlan.vlan))
         return
@@ -212,7 +212,7 @@ def _comware_vlan(sheet: Sheet, family: Family, vlan: str, values: dict[str, tup
             query_interval_s=seconds("Query-interval"),
             response_s=seconds("Max-response-time"),
             drops_unregistered=drops,
-            zero_source=source == "0.0.0.0",  # noqa: S104  read, not bound
+            zero_source=source == "0.0.0.0",  # noqa: S104  not a bind address
             version=whole(values["Version"][0]) if "Version" in values else None,
             router_port_s=seconds("Router-aging-time"),
         )

@@ -98,7 +98,7 @@ def _of_vlan(
 
 
 def _address(text: str) -> str:
-    return "" if text in {"0.0.0.0", "::", "N/A"} else text  # noqa: S104  read, not bound
+    return "" if text in {"0.0.0.0", "::", "N/A"} else text  # noqa: S104  not a bind address
 
 
 def _querier(sheet: Sheet, line: Line, family: Family, told: tuple[str, str, str, str]) -> None:

@@ -156,7 +156,7 @@ def _begins_list(table: _Table, line: Line) -> bool:
             table.routers.setdefault(table.vlan, (line, []))
     elif group := _GROUP.match(line.text):
         table.group, table.to_routers = group["group"], False
-        table.source = "" if group["source"] in {"*", "0.0.0.0"} else group["source"]  # noqa: S104  read, not bound
+        table.source = "" if group["source"] in {"*", "0.0.0.0"} else group["source"]  # noqa: S104  not a bind address
         if group["port"]:
             _member(table, line, group["port"])
     elif what := _LIST.match(line.text):
@@ -218,7 +218,7 @@ def _interfaces(sheet: Sheet) -> None:
         elif querier := _QUERIER.match(line.text):
             at, family = sheet.at(line), Family(querier["family"])
             vlan = vlan_of(re.sub(r"(?i)^vlan(?:if|-interface)", "Vlan", name))
-            if querier["address"] in {"0.0.0.0", "-", "--"}:  # noqa: S104  read, not bound
+            if querier["address"] in {"0.0.0.0", "-", "--"}:  # noqa: S104  not a bind address
                 sheet.facts.append(NoQuerier(where=sheet.block.host, at=at, family=family, vlan=vlan))
                 continue
             sheet.facts.append(

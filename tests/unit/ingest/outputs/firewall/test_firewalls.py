@@ -202,7 +202,10 @@ def test_listings_are_read_as_rules(how):
 
 def test_without_interfaces_a_rule_for_everything_may_be_one_for_lo():
     (fact, *_) = read(listed("-L", rule=False)).facts
-    assert in_words(fact) == "may drop IGMP: -P INPUT DROP (iptables -L without -v hides interfaces)"
+    assert (
+        in_words(fact)
+        == "may drop IGMP: -P INPUT DROP (iptables -L does not show interface matches without -v)"
+    )
     assert diagnose((fact,)) == ()
 
 
