@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema/topology.schema.json
-topology: Switches in a row
-about: sw1 - sw2 - sw3 and so on; nodes take turns on all of them.
+topology: A chain of switches
+about: The switches are connected in series (sw1 - sw2 - sw3 and so on). Nodes are assigned to them round-robin.
 parameters:
   switches: 3
   nodes: 6

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema/topology.schema.json
-topology: One switch with all nodes on it
-about: The smallest network with a fault. The querier, if there is one, is the switch itself or a router.
+topology: A single switch that connects all nodes
+about: This is the smallest network that can show a fault. The querier, if any, is the switch itself or a router.
 parameters:
   nodes: 4
   profile: linux-bridge

@@ -1,6 +1,8 @@
 # yaml-language-server: $schema=../schema/topology.schema.json
-topology: A core switch with leaves around it
-about: leaf1, leaf2 and so on hang on the core; nodes take turns on the leaves, none is on the core.
+topology: A core switch with leaf switches in a star
+about: >-
+  Each leaf switch (leaf1, leaf2 and so on) is connected to the core. Nodes are assigned to the leaves round-robin, and
+  the core has no nodes.
 parameters:
   leaves: 3
   nodes: 6

@@ -1,9 +1,10 @@
 # yaml-language-server: $schema=../schema/topology.schema.json
-topology: A tree of switches in three levels
+topology: A three-level tree of switches
 about: >-
-  One core, below it the middle switches, below those the leaves, which have the nodes. A leaf and a middle
-  switch have so many cables down, and one up: 47 are switches with 48 ports. Nodes and switches take turns.
-  It is planned for a million nodes, which only the model can hold (mcast predict).
+  One core switch connects the middle switches, which connect the leaf switches, which connect the nodes. Each leaf and
+  middle switch has one uplink and up to `down` downlinks, so the default of 47 corresponds to a 48-port switch. Nodes
+  and switches are assigned to their parents round-robin. The topology is designed for up to a million nodes, a size
+  that only the model can handle (`mcast predict`).
 parameters:
   nodes: 1000
   down: 47

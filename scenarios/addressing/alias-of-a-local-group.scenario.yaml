@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "A group that shares its MAC address with 224.0.0.x floods although the switch snoops"
+scenario: A group that shares a MAC address with 224.0.0.x is flooded despite snooping
 source:
-  - "bitwalker/swarm issue 1: 230.0.0.x on all ports of a snooping switch"
+  - "bitwalker/swarm issue 1: 230.0.0.x is flooded to all ports of a snooping switch"
   - "Brocade, FastIron Configuration Guide 53-1002494-02, page 1463: forwarding by MAC address"
-  - "RFC 1112 section 6.4: 32 groups share an address"
-symptom: hosts get multicast that they did not ask for
+  - "RFC 1112 section 6.4: 32 groups map to each multicast MAC address"
+symptom: hosts receive multicast that is not intended for them
 about: >-
-  230.0.0.5 and 224.0.0.5 have one MAC address, 01:00:5e:00:00:05, and what goes to 224.0.0.x must reach every port.
-  A switch that looks up MAC addresses cannot tell the two apart. So does any group of the form x.0.0.y or x.128.0.y.
+  The groups 230.0.0.5 and 224.0.0.5 both map to the MAC address 01:00:5e:00:00:05, and traffic for 224.0.0.x must be
+  flooded to every port. A switch that forwards by MAC address cannot distinguish the two groups, so it floods both.
+  This affects every group of the form x.0.0.y or x.128.0.y.
 speed: 10
 duration: 20s
 network:
@@ -22,17 +23,19 @@ expect:
 variants:
   alias:
     role: fault
+    about: The application uses 230.0.0.5, and hosts that have not joined the group receive all of its traffic.
     expect:
       - {load: bystander, stream: erlang, at_least: 100%}
   another-group:
     role: fix
-    about: "a group that shares its address with no group of 224.0.0.0/24"
+    about: >-
+      The application uses a group whose MAC address does not overlap with 224.0.0.0/24, so only members receive it.
     traffic: {erlang: {group: 230.1.1.5}}
     expect:
-      - {load: bystander, stream: erlang, at_most: 0%, why: Snooping must spare them.}
+      - {load: bystander, stream: erlang, at_most: 0%, why: Snooping must keep the stream from non-members.}
   lookup-by-ip:
     role: fix
-    about: "a switch that forwards by IP address, as RFC 4541 asks"
+    about: The switch forwards by IP address, as RFC 4541 recommends, so only members receive the group.
     network: {switches: {sw1: {lookup: ip}}}
     expect:
-      - {load: bystander, stream: erlang, at_most: 0%, why: Snooping must spare them.}
+      - {load: bystander, stream: erlang, at_most: 0%, why: Snooping must keep the stream from non-members.}

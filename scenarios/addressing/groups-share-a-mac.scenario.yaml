@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "Two groups share a MAC address, and their members all datagrams"
+scenario: Two groups map to the same MAC address, so their members receive both streams
 source:
-  - "RFC 1112 section 6.4: 32 groups share an address"
-  - "RFC 4541 section 2.1.2 (5): forward by IP address, because of that"
-  - "Brocade, FastIron Configuration Guide 53-1002494-02, page 1463: the union of the groups of an address"
-symptom: hosts get multicast that they did not ask for
+  - "RFC 1112 section 6.4: 32 groups map to each multicast MAC address"
+  - "RFC 4541 section 2.1.2 (5): forwarding by IP address is recommended because MAC addresses are ambiguous"
+  - "Brocade, FastIron Configuration Guide 53-1002494-02, page 1463: groups with the same MAC address share their ports"
+symptom: hosts receive multicast that is not intended for them
 about: >-
-  239.192.3.20 and 238.64.3.20 differ only in bits that a multicast MAC address leaves out. The switch keeps one entry
-  for both, with the members of both. Every host gets the other cluster's load, and throws it away unseen.
+  The groups 239.192.3.20 and 238.64.3.20 differ only in bits that are not mapped into the multicast MAC address. The
+  switch therefore keeps a single entry that contains the member ports of both groups. Every host receives the other
+  cluster's traffic and silently discards it.
 speed: 10
 duration: 20s
 network:
@@ -24,12 +25,13 @@ expect:
 variants:
   one-address:
     role: fault
+    about: Both groups have the same MAC address, so each cluster receives all of the other cluster's traffic.
     expect:
       - {load: blue, stream: of-red, at_least: 100%}
       - {load: red, stream: of-blue, at_least: 100%}
   two-addresses:
     role: fix
-    about: "a group whose lower 23 bits differ"
+    about: One cluster moves to a group whose low 23 bits differ, and each cluster receives only its own traffic.
     traffic: {of-blue: {group: 239.192.91.7}}
     expect:
       - {load: blue, stream: of-red, at_most: 0%}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "Two clusters share a group: each hears the other's datagrams"
+scenario: Two clusters use the same group and receive each other's datagrams
 source:
-  - "Proxmox VE documentation: clusters of one name in one network"
+  - "Proxmox VE documentation: clusters with the same name on one network"
   - "corosync.conf(5): mcastaddr"
-symptom: hosts get multicast that they did not ask for
+symptom: hosts receive multicast that is not intended for them
 about: >-
-  Corosync makes the group from the cluster's name, so two clusters of one name, or two names of one hash, send to the
-  same group. Everything arrives, and so does what belongs to the others: it must be thrown away by everybody, and
-  logs fill with messages that cannot be authenticated.
+  Corosync derives its group address from the cluster name, so two clusters use the same group if their names are
+  identical or have the same hash. No traffic is lost, but every node also receives the other cluster's datagrams and
+  has to discard them. The logs fill up with messages about failed authentication.
 speed: 10
 duration: 20s
 network:
@@ -21,13 +21,14 @@ traffic:
 variants:
   one-name:
     role: fault
+    about: Both clusters have the same name, so each cluster receives all of the other cluster's traffic.
     expect:
       - {deliver: of-red, result: all}
       - {load: blue, stream: of-red, at_least: 100%}
       - {load: red, stream: of-blue, at_least: 100%}
   two-names:
     role: fix
-    about: "another cluster name, or another mcastaddr"
+    about: One cluster gets a different name or `mcastaddr`, and each cluster receives only its own traffic.
     traffic: {of-blue: {group: 239.192.91.7}}
     expect:
       - {deliver: of-red, result: all}

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A bond sends every frame on both cables, and every answer comes twice
+scenario: A bond in broadcast mode duplicates every frame
 source:
   - "Linux, Documentation/networking/bonding.rst: broadcast, transmits everything on all slave interfaces"
-  - "Linux, Documentation/networking/bonding.rst, section 13.2: a ping that flags duplicates, one for each cable"
-symptom: a port is busy with what nobody on it wants
+  - "Linux, Documentation/networking/bonding.rst, section 13.2: ping reports duplicates, one for each member link"
+symptom: a port carries unnecessary traffic
 about: >-
-  n1 has two cables to one switch and uses them in mode broadcast. The switch passes on both copies, so omping counts
-  n1's answers twice, by multicast and by unicast. One cable that doubles frames stands for the two here.
+  Node n1 has a bond with two links to the same switch. In broadcast mode, the bond sends every frame on both links and
+  the switch forwards both copies, so omping counts each of n1's multicast and unicast replies twice. The scenario
+  models the bond as a single link that duplicates frames.
 speed: 100
 network:
   switches: {sw1: {profile: juniper-ex, querier: on}}
@@ -22,12 +23,13 @@ expect:
 variants:
   mode-broadcast:
     role: fault
+    about: The bond is in broadcast mode, and omping reports duplicate replies from n1.
     network: {nodes: {n1: {impair: {duplicate: 100%, from: n1}}}}
     expect:
       - {reports: test, senders: n1, duplicates: {at_least: 45}}
       - {reports: test, senders: n1, by: unicast, duplicates: {at_least: 45}}
   mode-active-backup:
     role: fix
-    about: "bond-mode active-backup: the second cable waits until the first one fails"
+    about: With `bond-mode active-backup`, the second link is idle until the first fails, so there are no duplicates.
     expect:
       - {reports: test, duplicates: 0}

@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A hosting provider's network carries no multicast
+scenario: A hosting provider's network drops all multicast
 source:
   - "Proxmox VE wiki, Multicast notes: not all hosting companies allow multicast traffic"
-symptom: no multicast arrives from the first second on, and unicast works
+symptom: multicast never works, but unicast does
 about: >-
-  Unicast is perfect and multicast never arrives, from the first second and for whatever group. There is no
-  switch that could be configured. Neither a querier nor an hour of waiting helps; unicast does.
+  Unicast works without loss, but multicast is never delivered, whichever group is used. The provider filters multicast,
+  and the customer has no access to the switch configuration. Adding a querier or waiting does not help. The cluster
+  must use unicast or a separate network.
 speed: 100
 duration: 60s
 topology: {use: one-switch, nodes: 3, profile: class-d}
@@ -18,17 +19,18 @@ expect:
 variants:
   filtered:
     role: fault
+    about: The provider filters multicast, so no node receives any multicast datagrams.
     expect:
       - {deliver: omping, result: none}
   own-querier:
     role: fault
-    about: what is tried first
+    about: The customer adds a querier, which is the usual first attempt, but multicast is still dropped.
     network: {routers: {r1: {on: sw1}}}
     expect:
       - {deliver: omping, result: none}
   network-of-their-own:
     role: fix
-    about: a tunnel or a switch between the nodes, which the provider does not look into
+    about: The nodes are connected by a tunnel or a private switch that bypasses the filter, and multicast works.
     network: {nodes: {n: {impair: []}}}
     expect:
       - {deliver: omping, result: all}

@@ -1,14 +1,15 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A trunk that came up at a tenth of its speed loses what does not fit
+scenario: A trunk that negotiated a tenth of its normal speed drops packets under load
 source:
-  - "IEEE 802.3 clause 28: auto-negotiation takes the highest mode that both ends offer"
+  - "IEEE 802.3 clause 28: auto-negotiation selects the fastest mode that both ends advertise"
   - "corosync issue 330: retransmits under load"
 symptom:
-  - a part of the packets is lost all the time
-  - unicast is lost too, in the same places
+  - there is constant partial packet loss
+  - unicast is also lost between the same hosts
 about: >-
-  Two switches agreed on a slow mode. While the cluster is idle nobody notices; in a backup the queue of the
-  trunk's port is full, and multicast is lost with everything else that has to pass there.
+  The link between two switches has negotiated a low speed. This goes unnoticed while the cluster is idle. During a
+  backup, the queue on the trunk port overflows, and the switch drops multicast along with all other traffic that
+  crosses the trunk.
 speed: 10
 duration: 40s
 topology: {use: two-switches, nodes: 4, profile: juniper-ex}
@@ -25,10 +26,12 @@ expect:
 variants:
   slow:
     role: fault
+    about: The trunk runs at 512 kbit/s, and the receiver on the far side loses 30% to 70% of the backup stream.
     expect:
       - {deliver: backup, to: n2, from: 22s, until: 34s, result: {loss: {at_least: 30%, at_most: 70%}}}
   full-speed:
     role: fix
+    about: The trunk returns to full speed before the backup starts, and no datagrams are lost.
     timeline:
       - {at: 18s, repair: [sw1, sw2]}
     expect:

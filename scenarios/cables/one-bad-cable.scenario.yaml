@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A bad cable costs one node packets, and looks like trouble with multicast
+scenario: Packet loss on a faulty cable looks like a multicast problem
 source:
-  - "corosync issues 330 and 725: retransmit lists that grow and shrink while membership holds"
+  - "corosync issues 330 and 725: retransmit lists grow and shrink while the cluster membership stays stable"
 symptom:
-  - a part of the packets is lost all the time
-  - unicast is lost too, in the same places
+  - there is constant partial packet loss
+  - unicast is also lost between the same hosts
 about: >-
-  From 30 s on the cable of n2 loses a fifth of everything. Unlike trouble with snooping it takes unicast too,
-  both ways, and never all of it; and it concerns one node only.
+  From 30 s onwards, the link to n2 drops 20% of all frames. Unlike a snooping fault, the loss is only partial, affects
+  unicast as well as multicast, occurs in both directions and is limited to one node.
 speed: 100
 duration: 200s
 topology: {use: one-switch, nodes: 4, profile: juniper-ex}
@@ -23,12 +23,14 @@ expect:
 variants:
   bad-cable:
     role: fault
+    about: The faulty cable stays in place, and n2 keeps losing both unicast and multicast packets.
     expect:
       - {deliver: omping, to: n2, after: bent + 1s, result: {loss: {at_least: 5%, at_most: 40%}}}
       - {deliver: omping, by: unicast, to: n2, after: bent + 1s, result: {loss: {at_least: 5%, at_most: 40%}}}
       - {deliver: omping, senders: n2, after: bent + 1s, result: {loss: {at_least: 5%, at_most: 40%}}}
   cable-replaced:
     role: fix
+    about: The cable is replaced at 60 s, and unicast and multicast recover within 1 s.
     timeline:
       - {at: 60s, name: replaced, repair: [n2, sw1]}
     expect:

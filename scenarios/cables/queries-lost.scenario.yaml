@@ -1,15 +1,16 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A trunk that eats IGMP and nothing else cuts the cluster in two after minutes
+scenario: A trunk that drops only IGMP splits the cluster after a few minutes
 source:
-  - "RFC 4541 section 2.1.1: a switch learns router ports from queries and members from reports"
-  - "Cisco 68131: members on two switches that do not hear each other's reports"
+  - "RFC 4541 section 2.1.1: a switch learns router ports from queries and member ports from reports"
+  - "Cisco 68131: members are on two switches that do not receive each other's reports"
 symptom:
-  - works for some minutes, then nobody hears anybody
-  - half of the nodes do not hear the other half
+  - multicast works for a few minutes, then stops on all nodes
+  - the cluster splits into parts that cannot exchange multicast
 about: >-
-  A filter between two switches drops IGMP, say a storm control or an access list. Everything goes on until the
-  last query and the last reports that crossed it have run out on both sides, then each side is alone. Unicast
-  never suffers. A switch that floods groups without a member does not do this.
+  A filter between two switches, such as storm control or an access list, drops IGMP messages. Multicast keeps working
+  until the router port and the memberships that the switches learned across the trunk expire. After that, multicast no
+  longer crosses the trunk in either direction. Unicast is never affected. Switches that flood unregistered groups are
+  not affected.
 speed: 100
 duration: 400s
 topology: {use: two-switches, nodes: 4, profile: juniper-ex}
@@ -26,12 +27,13 @@ expect:
 variants:
   filtered:
     role: fault
+    about: The filter is applied at 40 s and stays in place. By 340 s, no multicast crosses the trunk.
     expect:
       - {deliver: omping, senders: n1, to: [n2, n4], after: 340s, result: none}
       - {deliver: omping, senders: n2, to: [n1, n3], after: 340s, result: none}
   filter-removed:
     role: fix
-    about: before the next query, which refreshes what is left
+    about: The filter is removed before the next query, which refreshes the entries in time to prevent any loss.
     timeline:
       - {at: 120s, name: removed, repair: [sw1, sw2]}
     expect:

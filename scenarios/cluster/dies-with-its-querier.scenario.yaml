@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A cluster lives on the queries of one router, and the router dies
+scenario: A cluster falls apart minutes after its only querier fails
 source:
-  - "RFC 3376 section 8.4: a membership ends two queries and an answer later"
+  - "RFC 3376 section 8.4: a membership expires after two query intervals plus the max response time"
   - 'Proxmox VE wiki, "Multicast notes": IGMP snooping'
-symptom: works for some minutes, then nobody hears anybody
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  The cluster goes on for more than four minutes without a querier, so that nobody thinks of the router when it
-  falls apart. Any switch that may query takes over.
+  A router is the only querier, and it stops sending queries at 60 s. The cluster keeps working until its memberships
+  expire, about four minutes later, so the outage is not obviously related to the router. A switch with its querier
+  enabled prevents the outage.
 speed: 100
 duration: 400s
 topology: {use: one-switch, nodes: 3, profile: juniper-ex}
@@ -21,10 +22,12 @@ expect:
 variants:
   one-querier:
     role: fault
+    about: There is no backup querier, so the memberships expire, the ring splits and all nodes lose quorum.
     expect:
       - {cluster: ring, at: 395s, ring: split, quorate: none}
   switch-takes-over:
     role: fix
+    about: The querier is also enabled on the switch, so queries continue and the ring stays intact.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {cluster: ring, at: 395s, ring: whole, quorate: all, since: 10s, new_rings: 0}

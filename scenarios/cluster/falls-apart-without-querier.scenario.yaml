@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A cluster on a snooping switch without a querier forms, works, and falls apart
+scenario: A cluster on a snooping switch without a querier falls apart after four minutes
 source:
   - 'Proxmox VE wiki, "Multicast notes": IGMP snooping'
   - "Red Hat Knowledgebase 33447: retransmit lists and FAILED TO RECEIVE"
-symptom: works for some minutes, then nobody hears anybody
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  The ring forms at once and is quorate for more than four minutes. Then the switch forgets the members. The token
-  goes on by unicast, so the nodes still believe that they are together, while no message arrives any more; some
-  seconds later one of them fails to receive, and each ends alone without quorum.
+  The ring forms immediately and is quorate for more than four minutes, until the memberships on the switch expire. The
+  token is sent by unicast and keeps circulating, so the ring appears intact although no multicast messages are
+  delivered. A few seconds later, one node reports FAILED TO RECEIVE, and every node ends up isolated and without
+  quorum.
 speed: 100
 duration: 330s
 topology: {use: one-switch, nodes: 3, profile: juniper-ex}
@@ -18,10 +19,12 @@ expect:
 variants:
   no-querier:
     role: fault
+    about: The network has no querier, so the ring splits and all nodes lose quorum.
     expect:
       - {cluster: ring, at: 325s, ring: split, quorate: none}
   switch-queries:
     role: fix
+    about: The querier is enabled on the switch, and the ring stays intact and quorate.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {cluster: ring, at: 325s, ring: whole, quorate: all, since: 10s, new_rings: 0}

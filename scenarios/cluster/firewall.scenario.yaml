@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: The nodes' firewall keeps a cluster from forming
+scenario: Host firewalls prevent a cluster from forming
 source:
   - 'Proxmox VE wiki, "Multicast notes": cman & iptables (cpg_send_message failed: 9)'
-symptom: no multicast arrives from the first second on, and unicast works
+symptom: multicast never works, but unicast does
 about: >-
-  Each node drops what comes in, forms a ring of its own, and nobody has quorum. The two rules of the wiki let in
-  multicast and the ports of the cluster; the dash in the second one is as that page shows it.
+  The firewall on each node drops all incoming packets, so each node forms a single-node ring and none has quorum. The
+  two iptables rules from the Proxmox VE wiki accept multicast and the cluster's UDP ports. The second rule is copied
+  exactly as the wiki displays it, with an en dash instead of two hyphens before `dports`.
 speed: 100
 duration: 60s
 topology: {use: one-switch, nodes: 3, profile: juniper-ex}
@@ -15,12 +16,14 @@ traffic:
 variants:
   policy-drop:
     role: fault
+    about: The INPUT policy is DROP and only loopback traffic is accepted, so every node is isolated.
     network:
       nodes: {n: {firewall: {iptables: ["-P INPUT DROP", "-A INPUT -i lo -j ACCEPT"]}}}
     expect:
       - {cluster: ring, at: 55s, ring: {n1: n1, n2: n2, n3: n3}, quorate: none}
   rules-of-the-wiki:
     role: fix
+    about: The two rules from the wiki are added, and all nodes form one quorate ring.
     network:
       nodes:
         n:

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Over InfiniBand in connected mode netmtu may be 2044 at most
+scenario: Corosync is unstable on InfiniBand in connected mode if netmtu exceeds 2044
 source:
   - 'Proxmox VE wiki, "Multicast notes": Multicast with Infiniband, Changing netmtu'
-  - "Red Hat, Configuring IP over InfiniBand: the connected mode"
-symptom: small packets arrive, and large ones do not
+  - "Red Hat, Configuring IP over InfiniBand: connected mode"
+symptom: small packets are delivered, but large packets are lost
 about: >-
-  The interfaces say 65520, but multicast longer than 2044 bytes is lost. The ring forms, since what forms it is
-  short; the first long message cannot be delivered, and the ring falls apart, again and again. What a card does is
-  emulated by cables that lose such packets.
+  The interfaces report an MTU of 65520, but multicast packets larger than 2044 bytes are lost. The ring forms because
+  membership messages are small. The first large message cannot be delivered, so the ring breaks and re-forms
+  repeatedly. The scenario models the InfiniBand adapters as links that drop large multicast packets.
 speed: 100
 duration: 90s
 topology: {use: one-switch, nodes: 3, profile: juniper-ex}
@@ -20,16 +20,18 @@ traffic:
 variants:
   netmtu-4000:
     role: fault
+    about: With `netmtu` set to 4000, large messages are lost and the ring keeps re-forming.
     traffic: {ring: {netmtu: 4000}}
     expect:
       - {cluster: ring, at: 85s, since: 10s, new_rings: {at_least: 4}}
   netmtu-2044:
     role: fix
+    about: With `netmtu` set to 2044, every packet fits within the multicast limit and the ring is stable.
     traffic: {ring: {netmtu: 2044}}
     expect:
       - {cluster: ring, at: 85s, ring: whole, quorate: all, since: 10s, new_rings: 0}
   netmtu-1500:
     role: fix
-    about: what corosync does unless it is told otherwise
+    about: Corosync uses its default `netmtu` of 1500, and the ring is stable.
     expect:
       - {cluster: ring, at: 85s, ring: whole, quorate: all, since: 10s, new_rings: 0}

@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: The installed corosync on a network that loses one node's multicast
+scenario: The real corosync daemon excludes a node whose multicast is dropped
 source:
-  - "corosync 3.1.7 of Debian 12, run in a lab"
-symptom: half of the nodes do not hear the other half
+  - "corosync 3.1.7 from Debian 12, run in a lab"
+symptom: the cluster splits into parts that cannot exchange multicast
 about: >-
-  Debian's own corosync runs in every node, in this machine's time, with a token timeout of 400 ms. It does what
-  the harness's node does in the same place: two nodes go on together, the third forms ring after ring alone.
+  Every node runs Debian's corosync package in real time, with a token timeout of 400 ms. When one node's outgoing
+  multicast is dropped, the daemon behaves like the harness's built-in corosync emulation: two nodes continue together,
+  and the third repeatedly forms a single-node ring.
 speed: 1
 duration: 15s
 topology: {use: one-switch, nodes: 3, profile: class-a}
@@ -17,12 +18,14 @@ expect:
 variants:
   mute-node:
     role: fault
+    about: Multicast from n3 is dropped from 3.5 s onwards, and n1 and n2 form a quorate ring without it.
     timeline:
       - {at: 3.5s, silence: {from: n3, to: sw1, only: multicast}}
     expect:
       - {cluster: ring, at: 14s, ring: {n1: n2, n2: n1, n3: n3}, quorate: [n1, n2]}
   healthy:
     role: fix
+    about: No traffic is dropped, and all three nodes stay in one ring.
     expect:
       - {cluster: ring, at: 14s, ring: whole, since: 3s, new_rings: 0}
       - {reports: ring, loss: {at_most: 10%}}

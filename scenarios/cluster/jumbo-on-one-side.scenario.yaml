@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Nodes send jumbo frames, and one of two switches does not take them
+scenario: Corosync sends jumbo frames across a trunk that does not support them
 source:
-  - "corosync.conf(5), netmtu: devices that do not take large frames lose the ring again and again"
-symptom: small packets arrive, and large ones do not
+  - "corosync.conf(5), netmtu: the ring re-forms repeatedly if a device does not support large frames"
+symptom: small packets are delivered, but large packets are lost
 about: >-
-  Every node has an MTU of 9000, and corosync was told to use it. What forms the ring is short and passes; the first
-  long message does not come through the second switch, and the ring falls apart, again and again.
+  Every node has an MTU of 9000 and corosync is configured to use it, but the path to the second switch is limited to
+  1500 bytes. The ring forms because membership messages are small. The first large message is dropped between the
+  switches, so the ring breaks and re-forms repeatedly.
 speed: 100
 duration: 90s
 network:
@@ -18,16 +19,18 @@ traffic:
 variants:
   trunk-of-1500:
     role: fault
+    about: The trunk has an MTU of 1500, so large messages are lost and the ring keeps re-forming.
     network: {links: [{between: [sw1, sw2], mtu: 1500}]}
     expect:
       - {cluster: ring, at: 85s, since: 10s, new_rings: {at_least: 4}}
   jumbo-everywhere:
     role: fix
+    about: Every link has an MTU of 9000, and the ring is stable.
     expect:
       - {cluster: ring, at: 85s, ring: whole, quorate: all, since: 10s, new_rings: 0}
   netmtu-1500:
     role: fix
-    about: the default fits through every device
+    about: The trunk keeps its MTU of 1500, but corosync uses the default `netmtu` of 1500, so the ring is stable.
     network: {links: [{between: [sw1, sw2], mtu: 1500}]}
     traffic: {ring: {netmtu: 1500}}
     expect:

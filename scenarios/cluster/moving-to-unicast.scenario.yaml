@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A network loses its multicast, and the cluster moves to unicast
+scenario: One node is missed when a cluster is migrated from multicast to unicast
 source:
   - 'Proxmox VE wiki, "Multicast notes": use unicast instead of multicast'
-symptom: works for some minutes, then nobody hears anybody
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  All nodes are stopped, get transport="udpu", and are started together: a node with the one transport does not hear
-  those with the other.
+  Multicast stops working at 30 s and the cluster falls apart. To recover, the administrator stops all nodes, sets
+  `transport="udpu"` and starts the nodes together. Every node must be changed, because nodes that use different
+  transports cannot communicate with each other.
 speed: 100
 duration: 160s
 topology: {use: one-switch, nodes: 4, profile: juniper-ex}
@@ -23,12 +24,14 @@ expect:
 variants:
   one-node-forgotten:
     role: fault
+    about: Node n4 still uses the multicast transport, so the cluster remains split after the restart.
     traffic:
       after: {corosync: all, cluster_name: pve, transport: udpu, start: 110s, except: {n4: {transport: udp}}}
     expect:
       - {cluster: after, at: 155s, ring: split}
   all-nodes:
     role: fix
+    about: All nodes use the unicast transport `udpu`, and they form one quorate ring.
     traffic:
       after: {corosync: all, cluster_name: pve, transport: udpu, start: 110s}
     expect:

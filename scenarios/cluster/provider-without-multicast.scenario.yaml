@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A hosting company lets no multicast pass, and unicast helps
+scenario: A cluster cannot form because the hosting provider blocks multicast
 source:
   - 'Proxmox VE wiki, "Multicast notes": not all hosting companies allow multicast traffic'
   - 'Proxmox VE wiki, "Multicast notes": use unicast instead of multicast'
-symptom: no multicast arrives from the first second on, and unicast works
+symptom: multicast never works, but unicast does
 about: >-
-  The network drops every multicast packet, the queries too, so no switch of one's own can help. With the
-  transport udpu every message goes to each node by unicast.
+  The provider's network drops every multicast packet, including IGMP queries, so running your own querier does not
+  help. The solution is corosync's `udpu` transport, which sends each message to every node by unicast.
 speed: 100
 duration: 60s
 topology: {use: one-switch, nodes: 4, profile: juniper-ex}
@@ -18,11 +18,12 @@ traffic:
 variants:
   multicast:
     role: fault
+    about: Corosync uses multicast, so the ring is split and no node has quorum.
     expect:
       - {cluster: ring, at: 55s, ring: split, quorate: none}
   unicast:
     role: fix
-    about: transport="udpu" in cluster.conf, with a raised config_version
+    about: With `transport="udpu"` and an incremented `config_version` in cluster.conf, all nodes form a stable ring.
     traffic:
       ring:
         config: |

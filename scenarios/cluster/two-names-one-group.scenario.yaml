@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Two clusters have different names, and one group
+scenario: Two different cluster names hash to the same multicast group
 source:
-  - "corosync, exec/totemconfig.c: 16 bits of the name are left, and their last byte modulo 255"
-  - "pve-docs: every cluster in a network needs a name of its own"
-symptom: a port is busy with what nobody on it wants
+  - "corosync, exec/totemconfig.c: the name is hashed to 16 bits, and the last byte is taken modulo 255"
+  - "pve-docs: every cluster on a network needs a unique name"
+symptom: a port carries unnecessary traffic
 about: >-
-  node1 and pve39 both give 239.192.12.239. Each cluster passes over what it cannot read, so both work, while every
-  node receives the messages of both.
+  The cluster names node1 and pve39 both map to the group 239.192.12.239. Both clusters work, because each discards the
+  messages that it cannot decode, but every node receives the traffic of both clusters.
 speed: 100
 duration: 60s
 network:
@@ -19,6 +19,7 @@ expect:
 variants:
   node1-and-pve39:
     role: fault
+    about: The clusters are named node1 and pve39, so the switch forwards their shared group to all six nodes.
     traffic:
       second: {corosync: b, cluster_name: pve39}
     expect:
@@ -26,6 +27,7 @@ variants:
       - {switch: sw1, at: 55s, groups: {239.192.12.239: [a, b]}}
   node1-and-pve:
     role: fix
+    about: The second cluster is named pve, which maps to a different group, so the traffic is kept separate.
     traffic:
       second: {corosync: b, cluster_name: pve}
     expect:

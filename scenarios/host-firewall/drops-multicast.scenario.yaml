@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: The hosts' own firewall lets no multicast in
+scenario: Host firewalls drop all incoming multicast
 source:
   - "Proxmox VE wiki, Multicast notes: cman & iptables (cpg_send_message failed: 9)"
   - "omping(8): waiting for response msg"
-symptom: no multicast arrives from the first second on, and unicast works
+symptom: multicast never works, but unicast does
 about: >-
-  The switch and its querier are in order, and nothing arrives from the first second on. The two rules are the
-  wiki's own, with the dash that its page shows. The first alone lets in the multicast of every group and the
-  queries too, so that the switch goes on forwarding.
+  The switch and its querier are configured correctly, but the hosts never receive any multicast because their firewalls
+  drop it. The fix uses the two iptables rules from the Proxmox VE wiki, including the en dash that the wiki displays
+  before `dports`. The first rule alone accepts multicast for every group, including the IGMP queries that keep the
+  memberships alive.
 speed: 100
 duration: 320s
 network:
@@ -20,6 +21,7 @@ traffic:
 variants:
   policy-drop:
     role: fault
+    about: The INPUT policy is DROP and only loopback traffic is accepted, so no multicast is delivered.
     network:
       nodes:
         n:
@@ -29,6 +31,7 @@ variants:
       - {deliver: totem, result: none}
   rules-of-the-wiki:
     role: fix
+    about: The two rules from the wiki are added, and multicast is delivered without interruption.
     network:
       nodes:
         n:

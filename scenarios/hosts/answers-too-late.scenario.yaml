@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A host answers after the switch has stopped waiting
+scenario: A host answers a group-specific query too late, and the switch prunes its port
 source:
-  - "RFC 2236 section 3: a group without an answer within the last member query time is over"
-  - "RFC 9776 section 8.8: the last member query interval is 1 s, asked twice"
-symptom: some hosts hear nothing, and the others are well
+  - "RFC 2236 section 3: a group is removed if no report arrives within the last member query time"
+  - "RFC 9776 section 8.8: the last member query interval is 1 s, and the query is sent twice"
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  n1 and slow are behind one port. n1 leaves; the switch asks who remains, and waits two seconds. The stack of slow
-  takes twelve seconds longer than it may. The port is closed, and opened again by its answer. To a general query
-  it answers late as well, which costs nothing: entries live two intervals longer than they need.
+  The hosts `n1` and `slow` share a switch port. When `n1` leaves the group, the switch sends group-specific queries and
+  waits two seconds for a report. `slow` answers twelve seconds later than allowed, so the switch prunes the port until
+  the report arrives. Its late answers to general queries do no harm, because a membership lasts for more than two query
+  intervals.
 speed: 10
 duration: 42s
 network:
@@ -30,11 +31,13 @@ expect:
 variants:
   twelve-seconds-late:
     role: fault
+    about: The remaining host delays its reports by 12 s and loses multicast for up to 14 s after n1 leaves.
     network: {nodes: {slow: {host: {extra_delay: 12s}}}}
     expect:
       - {deliver: totem, to: slow, after: left + 3s, until: left + 11s, result: none}
       - {heals: totem, to: slow, after: left, within: 14s}
   in-time:
     role: fix
+    about: The remaining host answers in time, so the switch keeps the port and no datagrams are lost.
     expect:
       - {deliver: totem, to: slow, result: all}

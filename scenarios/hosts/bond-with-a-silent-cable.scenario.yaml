@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: One cable of a bond passes nothing, and the cluster falls apart while some pings work
+scenario: One link of an LACP bond silently drops all frames and splits the cluster
 source:
   - "Proxmox VE documentation, Cluster Manager, Corosync Over Bonds: LACP needs bond-lacp-rate fast"
   - "Linux, Documentation/networking/bonding.rst: lacp_rate, xmit_hash_policy"
 symptom:
-  - half of the nodes do not hear the other half
-  - multicast stops for a while and comes back by itself
+  - the cluster splits into parts that cannot exchange multicast
+  - multicast stops temporarily and recovers without intervention
 about: >-
-  A bond with LACP sends each frame by the cable that its addresses choose. One cable of n1 has a link and passes
-  nothing, so that n1 and half of the others do not hear each other. LACP leaves the cable out when three of its
-  messages are missing: after 90 s as shipped, and after 3 s with the fast rate.
+  An LACP bond selects a member link for each frame by hashing its addresses. One of n1's links stays up but drops all
+  frames, so n1 loses contact with about half of the other nodes while pings to the rest still work. LACP removes the
+  link from the bond after three missed LACP messages, which takes 90 s by default and 3 s at the fast rate.
 speed: 50
 duration: 160s
 network:
@@ -29,11 +29,13 @@ expect:
 variants:
   slow:
     role: fault
+    about: The bond uses the default slow LACP rate, so the ring is split until the link is removed after 90 s.
     expect:
       - {cluster: ring, at: 100s, ring: split}
       - {deliver: ping, by: unicast, senders: [n2, n4], to: n1, from: 31s, until: 119s, result: none}
   fast:
     role: fix
+    about: The bond uses the fast LACP rate, so the link is removed after 3 s and the cluster recovers quickly.
     network: {nodes: {n: {bond: {lacp_rate: fast}}}}
     expect:
       - {cluster: ring, at: 100s, ring: whole}

@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A host drops queries from 0.0.0.0
+scenario: A host ignores queries from 0.0.0.0 and loses its membership
 source:
   - "QNEthernet issue 79: a device that drops packets from 0.0.0.0 loses its groups"
-  - "Zephyr issue 69917: queries from 0.0.0.0 were dropped, and memberships ran out"
-  - "RFC 4541 section 2.1.1: a switch without an address queries from 0.0.0.0"
-symptom: some hosts hear nothing, and the others are well
+  - "Zephyr issue 69917: queries from 0.0.0.0 were dropped, so memberships expired"
+  - "RFC 4541 section 2.1.1: a switch without an IP address sends queries from 0.0.0.0"
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  The switch queries, but nobody gave it an address, so that its queries come from 0.0.0.0. Linux answers them.
-  The stack of device does not see them: it reports when it joins, and never again, so the switch forgets it
-  260 s later. An address for the querier heals it.
+  The switch acts as the querier but has no IP address, so it sends its queries from 0.0.0.0. Linux answers these
+  queries, but the IP stack of the host `device` discards them. That host sends a report only when it joins, and its
+  membership expires 260 s later.
 speed: 100
 duration: 320s
 network:
@@ -25,10 +25,12 @@ expect:
 variants:
   querier-without-address:
     role: fault
+    about: Queries are sent from 0.0.0.0, and the host that ignores them stops receiving after about 260 s.
     expect:
       - {stops: totem, to: device, between: [255s, 280s]}
   querier-with-address:
     role: fix
+    about: The querier is given an IP address, so every host answers and multicast keeps working.
     network: {switches: {sw1: {querier: {address: 10.77.254.1}}}}
     expect:
       - {deliver: totem, result: all}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A host joins on the interface of its default route, and the cluster is behind the other
+scenario: A multihomed host joins the group on its default-route interface instead of the cluster interface
 source:
-  - "knxd/knxd#198: on a host with eth0 and eth1 the group is joined on one of them only"
-  - "threefoldtech/mycelium#115: the default route decides where a group is joined"
-  - "ip(7), IP_ADD_MEMBERSHIP: without an interface the system chooses one"
-symptom: some hosts hear nothing, and the others are well
+  - "knxd/knxd#198: on a host with eth0 and eth1, the group is joined on only one interface"
+  - "threefoldtech/mycelium#115: the default route determines the interface on which a group is joined"
+  - "ip(7), IP_ADD_MEMBERSHIP: if no interface is specified, the system chooses one"
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  A program that names no interface joins where the default route leads. The report goes to the office's switch, and
-  the cluster's switch never learns of the member.
+  If a program joins a group without specifying an interface, the kernel uses the interface of the default route. In
+  this network, the report goes to the office switch, so the cluster switch never learns about the member.
 speed: 10
 duration: 30s
 network:
@@ -27,17 +27,22 @@ expect:
 variants:
   no-interface-named:
     role: fault
+    about: The program does not specify an interface, so the multihomed host receives no cluster traffic.
     expect:
       - {deliver: totem, to: two-legs, result: none}
   interface-named:
     role: control
-    about: Most programs can be told, as bindnetaddr tells corosync.
+    about: >-
+      The program joins on eth1 and receives the traffic. Most programs have an option for this, such as `bindnetaddr`
+      in corosync.
     traffic: {totem: {receivers: [n, two-legs.eth1]}}
     expect:
       - {deliver: totem, to: two-legs.eth1, result: all}
   default-route-moved:
     role: fix
-    about: A route for 224.0.0.0/4 does the same, and leaves the rest of the traffic where it was.
+    about: >-
+      The default route is moved to eth1, and the host receives the traffic. A route for 224.0.0.0/4 has the same effect
+      without redirecting other traffic.
     network: {nodes: {two-legs: {default_route: eth1}}}
     expect:
       - {deliver: totem, to: two-legs, result: all}

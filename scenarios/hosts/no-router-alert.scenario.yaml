@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Reports without Router Alert, at a switch that asks for it
+scenario: A switch that requires the Router Alert option drops a device's reports
 source:
-  - "Dell, N-series user's guide: the router alert check of IGMP snooping is on, and can be switched off"
+  - "Dell, N-series user's guide: IGMP snooping checks for Router Alert by default, and the check can be disabled"
   - "RFC 2236 section 2: every message carries the IP Router Alert option"
-symptom: some hosts hear nothing, and the others are well
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  The stack of device leaves the option out, as small ones do. Most switches do not mind. One that checks drops its
-  reports as damaged, and the device is never a member. Cure: the option, or a switch that does not look for it.
+  Like many embedded IP stacks, the host `device` omits the Router Alert option from its reports. Most switches accept
+  such reports. A switch that checks for the option discards them as invalid, so the device's port never becomes a
+  member port.
 speed: 20
 duration: 20s
 network:
@@ -21,15 +22,18 @@ expect:
 variants:
   switch-checks:
     role: fault
+    about: The switch requires Router Alert, so the device receives no multicast.
     expect:
       - {deliver: totem, to: device, result: none}
   check-off:
     role: fix
+    about: The Router Alert check is disabled on the switch, and the device receives multicast.
     network: {switches: {sw1: {checks: []}}}
     expect:
       - {deliver: totem, to: device, result: all}
   option-sent:
     role: fix
+    about: The device includes Router Alert in its reports and receives multicast.
     network: {nodes: {device: {host: {router_alert: on}}}}
     expect:
       - {deliver: totem, to: device, result: all}

@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A device reports to 224.0.0.2 instead of its group
+scenario: A device sends its reports to 224.0.0.2 instead of the group address
 source:
-  - "Zephyr issue 52449 and pull request 52521: version 2 reports went to 224.0.0.2; a Cisco SG300 sent nothing"
-  - "RFC 2236 section 9: a report goes to the group that it reports"
-  - "FRRouting pull request 19199: reports whose destination is not their group are dropped"
-symptom: some hosts hear nothing, and the others are well
+  - "Zephyr issue 52449 and pull request 52521: IGMPv2 reports went to 224.0.0.2, and a Cisco SG300 forwarded nothing"
+  - "RFC 2236 section 9: a report is sent to the address of the group being reported"
+  - "FRRouting pull request 19199: a report is dropped if its destination differs from its group"
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  The device joins and answers every query, but to a wrong address. A switch that looks at the destination does not
-  take that for a report, so the device never gets anything. One that reads the group inside of it does not notice.
+  The device joins the group and answers every query, but it sends its reports to the wrong destination address. A
+  switch that validates the destination ignores these reports, so the device never receives the group. A switch that
+  reads only the group field of the report is not affected.
 speed: 20
 duration: 20s
 network:
@@ -22,15 +23,18 @@ expect:
 variants:
   wrong-address:
     role: fault
+    about: The device sends its reports to 224.0.0.2, so the switch ignores them and the device receives nothing.
     network: {nodes: {device: {host: {reports_to: 224.0.0.2}}}}
     expect:
       - {deliver: totem, to: device, result: none}
   stack-mended:
     role: fix
+    about: The device's IP stack is fixed to send reports to the group address, and the device receives multicast.
     expect:
       - {deliver: totem, to: device, result: all}
   switch-does-not-look:
     role: fix
+    about: The switch does not validate the destination address, so it accepts the reports and forwards the group.
     network: {nodes: {device: {host: {reports_to: 224.0.0.2}}}, switches: {sw1: {checks: []}}}
     expect:
       - {deliver: totem, to: device, result: all}

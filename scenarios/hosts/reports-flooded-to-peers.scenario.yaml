@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Guests drop out one by one, because each hears the others' reports
+scenario: Guests lose their memberships because the switch floods IGMPv2 reports
 source:
-  - "ovn-org/ovn issue 126: several guests of one host subscribed, and in time all but one lost the group"
-  - "RFC 2236 section 3: a host that hears another's report keeps its own back"
-  - "RFC 4541 section 2.1.1: reports go to router ports only, or hosts of version 2 keep each other silent"
-symptom: some hosts hear nothing, and the others are well
+  - "ovn-org/ovn issue 126: several guests on one host joined a group, and all but one eventually lost it"
+  - "RFC 2236 section 3: a host suppresses its own report when it receives another host's report"
+  - "RFC 4541 section 2.1.1: reports must go only to router ports, or IGMPv2 hosts suppress each other's reports"
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  The switch passes reports on to every port. Each query is then answered by one guest only, the quickest; the
-  others have heard it and keep silent, so the switch forgets their ports 260 s after they reported last. With
-  guests that are equally quick it is another one each time, and they drop out in turn; here it is always the
-  same one. Cures: reports to router ports only, or version 3, which keeps nobody silent.
+  The switch forwards reports to every port. Only the fastest guest answers each query, because the other IGMPv2 guests
+  receive its report and suppress their own. Their memberships expire 260 s after their last report. If the guests are
+  equally fast, a different guest answers each time and they lose the group in turn. In this scenario, the same guest
+  always answers first.
 speed: 100
 duration: 340s
 network:
@@ -26,15 +26,18 @@ expect:
 variants:
   reports-flooded:
     role: fault
+    about: Reports are flooded to all ports, and every guest except the fastest stops receiving multicast.
     expect:
       - {deliver: totem, to: guest, from: 290s, result: none}
   reports-to-router-ports:
     role: fix
+    about: The switch forwards reports only to router ports, so every guest answers and keeps its membership.
     network: {switches: {sw1: {relay_reports_to: router-ports}}}
     expect:
       - {deliver: totem, result: all}
   version-3:
     role: fix
+    about: The querier and guests use IGMPv3, in which hosts do not suppress reports, so no membership expires.
     network:
       switches: {sw1: {querier: {version: 3}}}
       nodes: {quick: {host: {version: 3}}, guest: {host: {version: 3}}}

@@ -1,14 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Stations behind an access point that turns multicast into unicast drop out one by one
+scenario: Wireless stations lose multicast behind an access point that converts it to unicast
 source:
-  - "bridge(8), mcast_to_unicast: only for ports where hosts do not keep each other's reports back"
-  - "RFC 2236 section 3: a host that hears another's report keeps its own back"
-symptom: some hosts hear nothing, and the others are well
+  - "bridge(8), mcast_to_unicast: use it only on ports where hosts do not suppress each other's reports"
+  - "RFC 2236 section 3: a host suppresses its own report when it receives another host's report"
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  An access point sends each station that has reported a group a copy of its own, by unicast. In a scenario it is a
-  switch with a port for each station. The stations hear each other's reports over the air, so only the quickest
-  answers a query, and the access point forgets the others. Cures: isolate the stations from each other, let them
-  speak IGMPv3, or send multicast as it is (snooping off at the access point).
+  The access point sends a unicast copy of each datagram to every station that has reported the group. The stations
+  receive each other's IGMPv2 reports over the air, so only the fastest station answers a query, and the memberships of
+  the others expire. The scenario models the access point as a switch with one port per station.
 speed: 100
 duration: 340s
 network:
@@ -28,15 +27,18 @@ expect:
 variants:
   stations-hear-each-other:
     role: fault
+    about: The stations suppress each other's reports, and all but the fastest stop receiving multicast.
     expect:
       - {deliver: stream, to: station, from: 290s, result: none}
   stations-isolated:
     role: fix
+    about: The stations are isolated from each other, so each one answers queries and keeps its membership.
     network: {switches: {ap: {relay_reports_to: router-ports}}}
     expect:
       - {deliver: stream, result: all}
   version-3:
     role: fix
+    about: The querier and stations use IGMPv3, in which hosts do not suppress reports, so no membership expires.
     network:
       switches: {sw1: {querier: {version: 3}}}
       nodes: {quick: {host: {version: 3}}, station: {host: {version: 3}}}
@@ -44,6 +46,7 @@ variants:
       - {deliver: stream, result: all}
   sent-as-it-is:
     role: fix
+    about: Snooping is disabled on the access point, so it sends multicast unconverted and all stations receive it.
     network: {switches: {ap: {snooping: off}}}
     expect:
       - {deliver: stream, result: all}

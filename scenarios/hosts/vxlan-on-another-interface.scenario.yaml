@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A hypervisor joins the group of a VXLAN on another interface than the others
+scenario: One hypervisor joins the VXLAN group on the wrong interface
 source:
-  - "apache/cloudstack#5078: the group is joined on another interface, and ARP does not work between hosts"
+  - "apache/cloudstack#5078: the group is joined on the wrong interface, and ARP does not work between hosts"
   - "RFC 7348 section 4.2: each hypervisor joins the group in the network that carries the VXLAN"
-symptom: some hosts hear nothing, and the others are well
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  The third hypervisor's VXLAN device was made on the interface of its default route. The others' packets to the group
-  come to its other interface, and nothing of its own gets to them.
+  The VXLAN device on the third hypervisor was created on its default-route interface, while the other hypervisors use
+  the storage network. Their packets for the group arrive on an interface where the third hypervisor has not joined it,
+  and its own packets never reach them.
 speed: 50
 duration: 30s
 network:
@@ -24,6 +25,7 @@ expect:
 variants:
   default-route:
     role: fault
+    about: The VXLAN device of host3 uses the office network, so guest3 receives no multicast.
     network:
       vxlans:
         lan5: {group: 239.0.0.5, endpoints: {host1.eth1: br1, host2.eth1: br2, host3: br3}}
@@ -31,6 +33,7 @@ variants:
       - {deliver: totem, to: guest3, result: none}
   same-network:
     role: fix
+    about: All VXLAN devices use eth1 on the storage network, and all guests receive multicast.
     network:
       vxlans:
         lan5: {group: 239.0.0.5, endpoints: {host.eth1: br}}

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "KVM guests on a bridge of an old kernel lose multicast after a constant time"
+scenario: KVM guests lose multicast after 260 s on a bridge with a kernel older than 3.11
 source:
-  - "Red Hat solution 784373: guests lose multicast since the kernels of RHEL 6.5"
-  - "Linux commit b00589af3b04 (3.11, 3.10.0-47.el7, 2.6.32-431.23.1.el6): flood while no querier is known"
-symptom: works for some minutes, then nobody hears anybody
+  - "Red Hat solution 784373: guests lose multicast with RHEL 6.5 and later kernels"
+  - "Linux commit b00589af3b04 (3.11, 3.10.0-47.el7, 2.6.32-431.23.1.el6): flood while no querier is present"
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  Before Linux 3.11 a bridge filtered whether or not anybody queried. When the bridge's own queries were switched off
-  by default, nothing refreshed the entries any more, and guests on one bridge lost each other after 260 s.
+  Before Linux 3.11, a bridge filtered multicast whether or not a querier was present. When a kernel update disabled the
+  bridge's own querier by default, memberships were no longer refreshed, and guests on the same bridge stopped receiving
+  each other's multicast after 260 s.
 speed: 100
 duration: 300s
 network:
@@ -19,23 +20,24 @@ traffic:
 variants:
   after-the-upgrade:
     role: fault
+    about: The bridge behaves like Linux 3.9 and has no querier, so multicast stops after about 260 s.
     network: {bridges: {vmbr0: null}, switches: {vmbr0: {profile: linux-3.9}}}
     expect:
       - {stops: totem, between: [255s, 272s]}
   multicast-querier:
     role: fix
-    about: "echo 1 > /sys/class/net/vmbr0/bridge/multicast_querier"
+    about: "`echo 1 > /sys/class/net/vmbr0/bridge/multicast_querier` enables the querier, and multicast keeps working."
     network: {bridges: {vmbr0: null}, switches: {vmbr0: {profile: linux-3.9, querier: on}}}
     expect:
       - {deliver: totem, result: all}
   multicast-snooping-off:
     role: fix
-    about: "echo 0 > /sys/class/net/vmbr0/bridge/multicast_snooping"
+    about: "`echo 0 > /sys/class/net/vmbr0/bridge/multicast_snooping` disables snooping, so multicast is flooded."
     network: {bridges: {vmbr0: null}, switches: {vmbr0: {profile: linux-3.9, snooping: off}}}
     expect:
       - {deliver: totem, result: all}
   newer-kernel:
     role: fix
-    about: "3.11 and later flood until a querier is known"
+    about: Linux 3.11 and later flood multicast while there is no querier, so delivery continues.
     expect:
       - {deliver: totem, result: all}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "A querier in one VLAN ends the flooding in all VLANs of a bridge"
+scenario: A querier in one VLAN stops a Linux bridge from flooding in all VLANs
 source:
-  - "kernelkit/infix issue 396: mcast_vlan_snooping is off as shipped, and has to be on where bridges filter VLANs"
-  - "Linux commit f4b7002a7076: this knob decides whether the state of snooping is each VLAN's or the bridge's"
-symptom: works for some minutes, then nobody hears anybody
+  - "kernelkit/infix issue 396: mcast_vlan_snooping is off by default and must be enabled on VLAN-aware bridges"
+  - "Linux commit f4b7002a7076: this option selects whether snooping state is kept per VLAN or per bridge"
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  A Linux bridge that filters VLANs believes in one querier for all of them. The router asks in VLAN 10; the cluster in
-  VLAN 20 hears no question, and is pruned all the same when its members have aged. That is written here as the rule
-  that this VLAN follows then.
+  By default, a VLAN-aware Linux bridge keeps one querier state for all VLANs. The router sends queries in VLAN 10, so
+  the bridge also stops flooding in VLAN 20. The cluster in VLAN 20 receives no queries, and its traffic is dropped once
+  its memberships expire. The scenario models this by forwarding unregistered groups in VLAN 20 only to router ports.
 speed: 100
 duration: 300s
 network:
@@ -26,16 +26,18 @@ expect:
 variants:
   one-querier-for-all:
     role: fault
+    about: The querier state is shared between the VLANs, and multicast in VLAN 20 stops after about 260 s.
     network: {bridges: {vmbr0: {vlans: {20: {unregistered: router-ports}}}}}
     expect:
       - {stops: totem, between: [255s, 275s]}
   each-vlan-by-itself:
     role: fix
-    about: "ip link set vmbr0 type bridge mcast_vlan_snooping 1"
+    about: "`ip link set vmbr0 type bridge mcast_vlan_snooping 1` enables per-VLAN state, so VLAN 20 keeps flooding."
     expect:
       - {deliver: totem, result: all}
   asked-there-too:
     role: fix
+    about: A second router sends queries in VLAN 20, so the cluster's memberships are refreshed.
     network:
       bridges: {vmbr0: {vlans: {20: {unregistered: router-ports}}}}
       routers: {r2: {on: vmbr0, vlan: 20}}

@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "A querier is switched on, and members behind Linux bridges are cut off until its second query"
+scenario: Enabling an IGMPv2 querier cuts off members behind Linux bridges until the second query
 source:
   - "Linux, net/bridge/br_multicast.c: br_multicast_querier_exists, and the delay after the first query"
-  - "Measured on Linux 6.18 with four nodes, each behind a bridge: 2 of 3 receivers lost everything for 20 to 30 s"
-  - "RFC 2236 section 3: a host that hears another's report for its group says nothing"
-symptom: multicast stops for a while and comes back by itself
+  - "Measured on Linux 6.18 with four nodes, each behind a bridge: 2 of 3 receivers lost all traffic for 20 to 30 s"
+  - "RFC 2236 section 3: a host suppresses its own report when it receives another host's report for the group"
+symptom: multicast stops temporarily and recovers without intervention
 about: >-
-  Each node has a bridge, as under Proxmox VE, and nobody asks. After 260 s the bridges' tables are empty, and they
-  flood. The first query of IGMPv2 lets them go on for 10 s, in which reports are flooded too. Here n4 answers first:
-  n2 and n3 hear that and say nothing, so that their bridges know no member. They hear nothing until they answer the
-  next query, 31 s after the first. With HA a node is fenced by then.
+  Each node has its own bridge, as in Proxmox VE. Without a querier, the bridges flood, and their tables are empty after
+  260 s. After the first query, they keep flooding for 10 s, which includes reports. n4 answers first, so n2 and n3
+  suppress their reports and their bridges learn no local member. Both nodes lose multicast until the next query, 31 s
+  after the first. In a high-availability cluster, that is long enough for a node to be fenced.
 speed: 20
 duration: 350s
 network:
@@ -25,7 +25,9 @@ expect:
 variants:
   igmp-version-2:
     role: fault
-    about: "echo 1 > /sys/class/net/vmbr1/bridge/multicast_querier"
+    about: >-
+      `echo 1 > /sys/class/net/vmbr1/bridge/multicast_querier` starts an IGMPv2 querier at 300 s, and n2 and n3 lose
+      multicast for about 20 s.
     network: {nodes: {n2: {host: {extra_delay: 3s}}, n3: {host: {extra_delay: 3s}}}}
     timeline:
       - {at: 300s, name: cure, start_querier: vmbr1}
@@ -35,14 +37,16 @@ variants:
       - {deliver: totem, to: n4, result: all}
   igmp-version-3:
     role: fix
-    about: "echo 3 > multicast_igmp_version first: in IGMPv3 every host reports"
+    about: IGMPv3 is selected first (`echo 3 > multicast_igmp_version`), so every host reports and none is cut off.
     timeline:
       - {at: 300s, set: {switch: vmbr1, querier: {version: 3}}}
     expect:
-      - {deliver: totem, result: {loss: {at_most: 1%}}, why: "A host may answer in the last moment."}
+      - {deliver: totem, result: {loss: {at_most: 1%}}, why: "A report may arrive just as flooding ends."}
   snooping-off-first:
     role: fix
-    about: "echo 0 > multicast_snooping on all bridges first: the switch between them floods or filters by itself"
+    about: >-
+      Snooping is first disabled on all bridges (`echo 0 > multicast_snooping`), which leaves any filtering to the
+      physical switch. No datagrams are lost.
     timeline:
       - {at: 290s, set: {switch: vmbr1, snooping: off}}
       - {at: 290s, set: {switch: vmbr2, snooping: off}}

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "One group too many, and the bridge stops snooping"
+scenario: A Linux bridge disables snooping when its group table overflows
 source:
   - "freifunk-gluon pull request 688 and issue 278: Multicast hash table maximum of 512 reached, disabling snooping"
-  - "Measured on Linux 6.18: above mcast_hash_max the bridge switches snooping off for all ports"
-symptom: hosts get multicast that they did not ask for
+  - "Measured on Linux 6.18: above mcast_hash_max, the bridge disables snooping on all ports"
+symptom: hosts receive multicast that is not intended for them
 about: >-
-  The table of a Linux bridge holds mcast_hash_max groups, 4096 since kernel 5 and 512 before; here it holds 32. With
-  the next group the kernel logs a line and floods everything from then on, whoever has joined.
+  A Linux bridge can track up to `mcast_hash_max` groups. The default is 4096 since Linux 5 and was 512 before that;
+  this scenario lowers it to 32. When one more group is joined, the kernel logs a message, disables snooping and floods
+  all multicast from then on.
 speed: 20
 duration: 60s
 network:
@@ -26,12 +27,13 @@ expect:
 variants:
   full-table:
     role: fault
+    about: The table is limited to 32 groups, so after the 33rd join, non-members receive all multicast traffic.
     network: {bridges: {vmbr0: {most_groups: 32}}}
     expect:
       - {load: bystander, stream: known, from: joins + 3s, at_least: 100%}
   larger-table:
     role: fix
-    about: "ip link set vmbr0 type bridge mcast_hash_max 4096"
+    about: With `ip link set vmbr0 type bridge mcast_hash_max 4096`, all groups fit and the bridge keeps snooping.
     expect:
       - {load: bystander, stream: known, from: joins + 3s, at_most: 0%}
       - {deliver: one-more, from: joins + 3s, result: all}

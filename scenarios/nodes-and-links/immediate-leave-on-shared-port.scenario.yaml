@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Immediate leave on a port with two nodes behind it
+scenario: Immediate leave on a shared port cuts off the remaining member
 source:
-  - "HP, 5400R IGMP chapter (KB.15.15), pages 28 and 29: fast leave is for ports with one host"
+  - "HP, 5400R IGMP chapter (KB.15.15), pages 28 and 29: fast leave is intended for ports with a single host"
   - "Juniper, EX2500 configuration guide, page 86"
-symptom: some hosts hear nothing, and the others are well
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  n1 and n2 are behind one port of sw1, on a hypervisor's bridge that does not snoop. When n1 leaves, sw1 closes
-  the port at once, and n2 is deaf until the next query (31 s). Otherwise sw1 asks first, and n2 answers.
+  Nodes n1 and n2 share one port of sw1 through a hypervisor's bridge that does not snoop. With immediate leave, sw1
+  prunes the port as soon as n1 leaves the group, and n2 receives nothing until the next general query, at 31 s. Without
+  immediate leave, sw1 first sends a group-specific query, which n2 answers.
 speed: 10
 duration: 32s
 network:
@@ -28,10 +29,12 @@ expect:
 variants:
   immediate-leave:
     role: fault
+    about: Immediate leave is enabled, so n2 loses multicast when n1 leaves the group.
     network: {switches: {sw1: {fast_leave: on}}}
     expect:
       - {deliver: totem, to: n2, after: left + 1s, until: 28s, result: none}
   as-shipped:
     role: fix
+    about: Immediate leave is disabled, which is the default, and n2 receives multicast without interruption.
     expect:
       - {deliver: totem, to: n2, result: all}

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A node that left goes on receiving
+scenario: A node keeps receiving a group after leaving it
 source:
-  - "RFC 2236 section 3: after a leave the querier asks whether members remain"
+  - "RFC 2236 section 3: after a leave, the querier checks whether any members remain"
   - "Juniper, Junos OS 13.2, igmp-snooping: immediate-leave"
-symptom: hosts get multicast that they did not ask for
+symptom: hosts receive multicast that is not intended for them
 about: >-
-  n3 leaves at 10 s. Without a querier nobody asks who remains, so the switch sends on until the entry ages out.
-  With one it takes two seconds; with immediate leave, none. Joining again works at once in any case.
+  Node n3 leaves the group at 10 s. Without a querier, no group-specific query is sent, so the switch keeps forwarding
+  the group to n3 until the membership expires. With a querier, the port is pruned after two seconds, and with immediate
+  leave it is pruned at once. In all cases, rejoining the group takes effect immediately.
 speed: 10
 duration: 30s
 topology: {use: one-switch, nodes: 4, profile: juniper-ex}
@@ -21,15 +22,18 @@ expect:
 variants:
   no-querier:
     role: fault
+    about: The network has no querier, so n3 still receives the whole stream after it leaves.
     expect:
       - {load: n3, after: left + 4s, until: joined - 1s, at_least: 100%}
   switch-queries:
     role: fix
+    about: The querier is enabled on the switch, and the stream to n3 stops about two seconds after the leave.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {load: n3, after: left + 4s, until: joined - 1s, at_most: 0%}
   immediate-leave:
     role: fix
+    about: Immediate leave is enabled on the switch, and the stream to n3 stops as soon as n3 leaves.
     network: {switches: {sw1: {fast_leave: on}}}
     expect:
       - {load: n3, after: left + 1s, until: joined - 1s, at_most: 0%}

@@ -1,14 +1,15 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A node's cable is out for ten seconds, and the node stays deaf
+scenario: A node receives no multicast after its link has been down for ten seconds
 source:
-  - "RFC 4541 section 2.1.1 (4): why a switch may ask again when its links change"
+  - "RFC 4541 section 2.1.1 (4): why a switch may send a query when its links change"
   - "Cisco, Catalyst 3750-E guide, Configuring IGMP Snooping: queries after a topology change"
 symptom:
-  - some hosts hear nothing, and the others are well
-  - after a restart or a cable's outage multicast stays away
+  - some hosts receive no multicast while the others are unaffected
+  - multicast does not recover after a restart or a link failure
 about: >-
-  The switch forgets what it learnt on a port that goes down. The host keeps its membership and has nothing new
-  to report, so it is deaf until somebody asks. Its own datagrams arrive all the time.
+  When a port goes down, the switch deletes the memberships that it learned on that port. The host still considers
+  itself a member and sends no new report when the link returns, so it receives no multicast until the next query. The
+  multicast that it sends is delivered as soon as the link is back.
 speed: 100
 duration: 200s
 topology: {use: one-switch, nodes: 4, profile: juniper-ex}
@@ -23,15 +24,18 @@ expect:
 variants:
   no-querier:
     role: fault
+    about: The network has no querier, so n2 never receives multicast again after its link comes back up.
     expect:
       - {deliver: totem, senders: all but n2, to: n2, after: plugged + 5s, result: none}
   router-queries:
     role: fix
+    about: A router acts as the querier, and n2 recovers after the next periodic query, at 156 s.
     network: {routers: {r1: {on: sw1}}}
     expect:
       - {heals: totem, after: plugged, within: 102s, why: The next query is due at 156 s.}
   switch-queries:
     role: fix
+    about: The switch is the querier and sends a query when the port comes up, so n2 recovers within 15 s.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {heals: totem, after: plugged, within: 15s}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A cable that is silent in one direction looks like a deaf node
+scenario: A link that fails in one direction looks like a snooping fault
 source:
-  - "corosync issue 750: one-way reachability gives no stable set of nodes"
+  - "corosync issue 750: one-way reachability prevents a stable cluster membership"
 symptom:
-  - half of the nodes do not hear the other half
-  - unicast is lost too, in the same places
+  - the cluster splits into parts that cannot exchange multicast
+  - unicast is also lost between the same hosts
 about: >-
-  From 60 s on nothing gets from sw1 to sw2, and the links stay up. It differs from trouble with snooping in
-  one thing: unicast is lost in the same places as multicast.
+  From 60 s onwards, all frames from sw1 to sw2 are lost, although the link stays up. The only difference from a
+  snooping fault is that unicast is lost between the same nodes as multicast.
 speed: 100
 duration: 120s
 topology: {use: two-switches, nodes: 4, profile: juniper-ex}
@@ -22,11 +22,13 @@ expect:
 variants:
   one-way:
     role: fault
+    about: The fault persists, and the nodes on sw2 receive neither unicast nor multicast from the nodes on sw1.
     expect:
       - {deliver: omping, after: silent + 5s, result: {matrix: {n1: n3, n2: all, n3: n1, n4: all}}}
       - {deliver: omping, by: unicast, after: silent + 5s, result: {matrix: {n1: n3, n2: all, n3: n1, n4: all}}}
   cable-replaced:
     role: fix
+    about: The cable is replaced at 80 s, and unicast and multicast recover within 5 s.
     timeline:
       - {at: 80s, name: replaced, restore: {from: sw1, to: sw2}}
     expect:

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A router yields to an address that its network does not have
+scenario: A router loses the querier election to forged queries from another subnet
 source:
-  - "FRRouting pull request 4610: a query whose source is not connected to the interface no longer counts"
-  - "FRRouting issue 1692: queries sent to the router's own address were believed, and no host heard them"
-symptom: works for some minutes, then nobody hears anybody
+  - "FRRouting pull request 4610: queries from a source outside the interface's subnets are now ignored"
+  - "FRRouting issue 1692: the router accepted queries sent to its own address, which no host received"
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  Queries from 10.66.0.1 come to the router alone. That address is lower than the router's, and of another subnet.
-  The router believes in it and asks no more, so that every member is forgotten. A router that ignores queries from
-  other subnets goes on asking.
+  A host sends forged queries from 10.66.0.1 directly to the router. That address belongs to another subnet, but it is
+  lower than the router's address, so the router stops sending queries. The other hosts never receive the forged
+  queries, and all memberships expire.
 speed: 100
 duration: 400s
 network:
@@ -24,12 +24,14 @@ timeline:
 variants:
   any-source-counts:
     role: fault
+    about: The router accepts queries from any source and stops querying, so multicast is lost for at least 60 s.
     expect:
       - {router: r1, at: 60s, querier: 10.66.0.1}
       - {queries: n2, after: forged + 1s, count: 0}
       - {silence: totem, at_least: 60s}
   own-subnet-alone-counts:
     role: fix
+    about: The router ignores queries from other subnets and remains the querier, so multicast keeps working.
     network: {routers: {r1: {querier: {ignores_queries: off-subnet}}}}
     expect:
       - {router: r1, at: 60s, querier: 10.77.255.1}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: One forged query in four minutes silences the querier
+scenario: One forged query every four minutes silences the querier
 source:
-  - "RFC 9776 section 9.1: a forged query from a lower address takes the querier's part"
-  - "FRRouting issue 1692: queries sent to the router's own address were believed, and no host heard them"
-symptom: works for some minutes, then nobody hears anybody
+  - "RFC 9776 section 9.1: a forged query from a lower address wins the querier election"
+  - "FRRouting issue 1692: the router accepted queries sent to its own address, which no host received"
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  n3 sends the router a query, to the router's own address, from an address lower than the router's. The router
-  yields for 255 s, and the hosts have heard nothing that they could answer. Repeated in time that keeps it silent
-  for ever, and every member is forgotten. A router whose address is lower than the forged one does not care.
+  Node n3 sends a query to the router's unicast address, with a forged source address that is lower than the router's.
+  The router stops sending queries for 255 s. The other hosts never receive the forged query, so they send no reports.
+  Repeating the query keeps the router silent indefinitely, and all memberships expire.
 speed: 100
 duration: 340s
 network:
@@ -22,12 +22,14 @@ expect:
 variants:
   believed:
     role: fault
+    about: The router loses the election to the forged address, and multicast stops at about 290 s.
     timeline:
       - {at: 45s, forge: {node: n3, query: {source: 10.77.0.200, destination: 10.77.255.1}, every: 240s, times: 2}}
     expect:
       - {stops: totem, between: [278s, 308s]}
   router-has-the-lowest-address:
     role: fix
+    about: The router's address is lower than the forged one, so it remains the querier and multicast keeps working.
     network: {routers: {r1: {address: 10.77.0.100}}}
     timeline:
       - {at: 45s, forge: {node: n3, query: {source: 10.77.0.200, destination: 10.77.0.100}, every: 240s, times: 2}}

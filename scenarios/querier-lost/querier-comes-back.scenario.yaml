@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: The querier comes back after everything has run out
+scenario: Multicast stops after the querier fails and recovers when it returns
 source:
   - "Proxmox forum, thread 23795"
   - "RFC 9776 section 8.6: a querier begins with startup queries"
-symptom: works for some minutes, then nobody hears anybody
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  A router queries, and dies at 60 s. By 301 s the switch has no member left. The first query of the returned
-  router heals the cluster as fast as hosts answer: within the max response time of 10 s. A switch that floods groups
-  without a member does not do this.
+  A router is the only querier, and it fails at 60 s. By 301 s, all memberships on the switch have expired. When the
+  router returns, its first query restores multicast as soon as the hosts answer, which is within the max response time
+  of 10 s. Switches that flood unregistered groups are not affected.
 speed: 100
 duration: 360s
 network:
@@ -24,11 +24,13 @@ timeline:
 variants:
   for-ever:
     role: fault
+    about: The router never returns, so multicast stops between 276 s and 305 s and does not recover.
     expect:
       - {stops: totem, between: [276s, 305s]}
       - {switch: sw1, at: 320s, groups: {239.192.3.20: none}, router_ports: none, querier: none}
   comes-back:
     role: fix
+    about: The router returns at 320 s, and multicast recovers within 15 s.
     timeline:
       - {at: 320s, name: returns, start_querier: r1}
     expect:

@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: The only querier dies with its switch's setting
+scenario: Multicast stops four minutes after the only querier is disabled
 source:
-  - "Proxmox forum, thread 23795: minutes after one of two switches failed, the cluster did"
-  - "RFC 9776 sections 8.4 and 8.5: 260 s for a membership, 255 s for the other querier"
-symptom: works for some minutes, then nobody hears anybody
+  - "Proxmox forum, thread 23795: the cluster failed minutes after one of its two switches did"
+  - "RFC 9776 sections 8.4 and 8.5: the membership interval is 260 s, and the other querier present interval is 255 s"
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  sw1 queries at 0 s and 31 s, then stops at 60 s. Nothing seems to happen until 286 s, when sw2 forgets the
-  router port on the trunk, and 291 s to 301 s, when the last answers run out. By the RFC's own values a second
-  querier takes over 5 s before that, and hosts may take 10 s to answer it: some seconds can be lost. A switch that
-  floods groups without a member does not do this.
+  Switch sw1 sends queries at 0 s and 31 s, and its querier stops at 60 s. There is no visible effect until the router
+  port on sw2 expires at 286 s and the memberships expire between 291 s and 301 s. With the RFC's default timers, a
+  backup querier takes over only 5 s before the first memberships expire. Hosts may take 10 s to answer it, so a few
+  seconds of traffic can still be lost. Switches that flood unregistered groups are not affected.
 speed: 100
 duration: 330s
 network:
@@ -27,11 +27,12 @@ expect:
 variants:
   one-querier:
     role: fault
+    about: There is no backup querier, so multicast stops between 268 s and 308 s and does not recover.
     expect:
       - {stops: totem, from: 15s, between: [268s, 308s]}
   second-querier:
     role: fix
-    about: sw2 queries too; it yields to the lower address of sw1, and takes over when that is silent
+    about: Switch sw2 is a backup querier. It defers to sw1's lower address and takes over after sw1 stops querying.
     network: {switches: {sw2: {querier: on}}}
     expect:
       - {switch: sw2, at: 200s, querier: 10.77.254.1}
@@ -39,7 +40,7 @@ variants:
       - {switch: sw2, at: 310s, querier: 10.77.254.2}
   back-in-time:
     role: fix
-    about: The querier comes back before anything has run out
+    about: The querier restarts at 200 s, before any entry has expired, so no datagrams are lost.
     timeline:
       - {at: 200s, start_querier: sw1}
     expect:

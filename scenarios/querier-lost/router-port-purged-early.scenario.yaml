@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "A switch that forgets its router port before the next query cuts the trunk"
+scenario: A router port that expires before the next query interrupts multicast across the trunk
 source:
   - "Oracle, Sun SEFOS documentation: router ports are purged after 125 s, which is the usual query interval"
-  - "RFC 4541 section 2.1.1: what goes to router ports only"
-symptom: multicast stops for a while and comes back by itself
+  - "RFC 4541 section 2.1.1: the traffic that is forwarded only to router ports"
+symptom: multicast stops temporarily and recovers without intervention
 about: >-
-  A router on sw2 asks every 200 s (at first after 50 s), sw1 purges its router port after 125 s. Members keep their
-  entries all the while, but sw1 has none for those behind the trunk: they stop hearing it until the next query.
+  A router on sw2 sends a query every 200 s (50 s during startup), but the router port on sw1 expires after 125 s. The
+  memberships stay valid, but sw1 has no entries for the members across the trunk and reaches them only through the
+  router port. Those members receive no multicast from sw1 until the next query.
 speed: 100
 duration: 300s
 network:
@@ -26,6 +27,7 @@ expect:
 variants:
   purged-after-125s:
     role: fault
+    about: The router port on sw1 expires after 125 s, and multicast from sw1 to sw2 stops until the next query.
     expect:
       - deliver: totem
         from: 185s
@@ -34,6 +36,7 @@ variants:
       - {switch: sw1, at: 210s, groups: {239.192.3.20: [n1, n3]}, router_ports: none}
   kept-for-410s:
     role: fix
+    about: The router port timeout on sw1 is raised to 410 s, so each query refreshes the port before it expires.
     network: {switches: {sw1: {router_port_interval: 410s}}}
     expect:
       - {deliver: totem, from: 15s, result: all}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A second querier of an older version never yields
+scenario: An IGMPv2 querier that ignores the election breaks source-specific multicast
 source:
-  - "FRRouting issue 6985: every router of a network went on sending queries, the elected one and the others"
-  - "RFC 9776 section 7.2.1: a host that hears an older querier reports in that version, without sources"
-symptom: works for some minutes, then nobody hears anybody
+  - "FRRouting issue 6985: all routers on a network kept sending queries, not just the elected querier"
+  - "RFC 9776 section 7.2.1: a host that receives an older query reports in that version, without sources"
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  r1 asks in IGMPv3 and has the lower address. r2 listens for a minute, and should then keep silent. Here it asks
-  all the same, and in version 2. From then on hosts report without sources, which the switch ignores in the range
-  of source-specific multicast, so that it forgets the receivers.
+  Router r1 sends IGMPv3 queries and has the lower address. Router r2 listens for a minute and should then stay silent,
+  but it starts sending IGMPv2 queries. The hosts fall back to IGMPv2 reports, which cannot specify a source. The switch
+  ignores such reports for source-specific groups, so the memberships expire.
 speed: 100
 duration: 420s
 network:
@@ -24,6 +24,7 @@ expect:
 variants:
   yields-to-nobody:
     role: fault
+    about: Router r2 ignores the election and sends IGMPv2 queries, so the stream stops between 280 s and 325 s.
     network: {routers: {r2: {querier: {yields: off}}}}
     expect:
       - {router: r2, at: 100s, querier: 10.77.255.2}
@@ -31,6 +32,7 @@ variants:
       - {stops: video, between: [280s, 325s]}
   lowest-address-asks:
     role: fix
+    about: Router r2 defers to r1 and sends no queries, so the hosts keep using IGMPv3 and the stream continues.
     expect:
       - {router: r2, at: 100s, querier: 10.77.255.1}
       - {queries: n2, count: 0, source: r2}

@@ -1,11 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "Dell Force10: a static router port keeps the querier silent"
+scenario: A static router port disables the querier on a Dell Force10
 source:
-  - "Dell, Force10 and OS9 configuration guides: the querier does not start where a static multicast router port is set"
-symptom: works for some minutes, then nobody hears anybody
+  - "Dell, Force10 and OS9 configuration guides: the querier does not start if a static multicast router port is
+    configured"
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  The querier is configured, and so is a static router port to a router that asks nothing. The switch leaves the
-  asking to that router, and its entries run out 260 s after the last report.
+  The switch has its querier enabled, but it also has a static router port that leads to a router that sends no queries.
+  The switch assumes that the router is the querier and does not start its own, so the memberships expire 260 s after
+  the last report.
 speed: 100
 duration: 320s
 network:
@@ -20,6 +22,7 @@ traffic:
 variants:
   static-router-port:
     role: fault
+    about: A static router port is configured, so the switch sends no queries and multicast stops after about 260 s.
     network: {switches: {sw1: {router_ports: r1}}}
     expect:
       - {deliver: totem, until: 240s, result: all}
@@ -27,6 +30,7 @@ variants:
       - {switch: sw1, at: 310s, groups: {239.192.3.20: none}, querier: none}
   no-static-router-port:
     role: fix
+    about: Without the static router port, the switch acts as the querier and multicast keeps working.
     expect:
       - {deliver: totem, result: all}
       - {switch: sw1, at: 310s, querier: 10.77.254.1}

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A node that is added after some minutes hears everybody, and nobody hears it
+scenario: A newly added node receives multicast, but the existing nodes do not
 source:
-  - "RFC 2236 section 8.4: a switch forgets a member from whom no report came for 260 s"
-  - "RFC 2236 section 3: a host reports of its own accord when it joins, and later only when it is asked"
-symptom: some hosts hear nothing, and the others are well
+  - "RFC 2236 section 8.4: a membership expires after 260 s without a report"
+  - "RFC 2236 section 3: a host sends unsolicited reports when it joins, and afterwards only answers queries"
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  Three nodes have run for five minutes on a switch without a querier, which has forgotten them by then. The fourth is
-  switched on. Its own report is fresh, so it hears the others; none of them hears it, and they look healthy to it.
+  Three nodes have been running for five minutes on a switch without a querier, so their memberships have expired. A
+  fourth node then starts and sends a report. It receives the other nodes' multicast, so they appear healthy from its
+  point of view, but none of them receives its traffic.
 speed: 100
 duration: 340s
 network:
@@ -21,10 +22,12 @@ expect:
 variants:
   as-shipped:
     role: fault
+    about: The switch has no querier by default, so only the new node receives multicast after it starts at 300 s.
     expect:
       - {deliver: totem, from: 300s, result: {matrix: {n1: new, n2: new, n3: new, new: none}}}
   switch-queries:
     role: fix
+    about: The querier is enabled on the switch, and all four nodes receive each other's multicast.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {deliver: totem, result: all}

@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "Cisco SG300: the querier is switched on, and says nothing for a minute"
+scenario: The querier on a Cisco SG300 waits 60 s before it sends its first query
 source:
   - "Cisco, Switches Emulators, SG200 and SG300: multicast forwarding (the querier waits for 60 s)"
-  - "RFC 4541, section 2.1.1 and 2.1.2"
+  - "RFC 4541 sections 2.1.1 and 2.1.2"
 symptom:
-  - half of the nodes do not hear the other half
-  - multicast stops for a while and comes back by itself
+  - the cluster splits into parts that cannot exchange multicast
+  - multicast stops temporarily and recovers without intervention
 about: >-
-  After both switches have started, nobody asks for 60 s. Each of them knows its own members, so the group is
-  registered and its datagrams stay on the switch: half of the cluster hears the other half only from the first
-  query on. A cluster that starts with its switches, as after a power cut, falls apart and joins again a minute later.
+  No queries are sent for the first 60 s after the two switches start. Each switch learns only its local members, so the
+  group is registered and is not forwarded across the trunk until the first query. A cluster that boots at the same time
+  as its switches, for example after a power cut, splits in two and merges a minute later.
 speed: 100
 duration: 120s
 network:
@@ -26,6 +26,7 @@ expect:
 variants:
   switch-queries:
     role: fault
+    about: Switch sw1 is the querier, so the nodes on different switches cannot exchange multicast for the first minute.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {deliver: totem, senders: [n1, n3], to: [n2, n4], until: 42s, result: none}
@@ -33,7 +34,7 @@ variants:
       - {deliver: totem, from: 75s, result: all}
   router-queries:
     role: fix
-    about: A router asks as soon as it is up.
+    about: A router sends a query as soon as it starts, so all nodes receive multicast within 12 s.
     network: {routers: {r1: {on: sw1}}}
     expect:
       - {deliver: totem, from: 12s, result: all}

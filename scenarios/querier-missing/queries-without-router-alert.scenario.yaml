@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: The switch asks, and strict devices drop its queries
+scenario: Strict hosts ignore queries that lack the Router Alert option
 source:
-  - "omcproxy pull request 23: switches with an RTL8373 query without the Router Alert option, and were ignored"
-  - "RFC 3376 section 9.1: hosts should ignore queries of version 2 and 3 without the Router Alert option"
-symptom: some hosts hear nothing, and the others are well
+  - "omcproxy pull request 23: switches with an RTL8373 send queries without Router Alert, which were ignored"
+  - "RFC 3376 section 9.1: hosts should ignore IGMPv2 and IGMPv3 queries without the Router Alert option"
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  Every IGMP message has the Router Alert option. This switch leaves it out of its queries. Linux answers them all
-  the same; hosts that look for the option do not, and the switch forgets them after 260 s.
+  IGMP messages must carry the Router Alert option, but this switch omits it from its queries. Linux answers them
+  anyway. Hosts that check for the option ignore the queries, so their memberships expire after 260 s.
 speed: 100
 duration: 330s
 network:
@@ -22,10 +22,12 @@ expect:
 variants:
   no-router-alert:
     role: fault
+    about: The queries lack Router Alert, so the strict hosts stop receiving multicast after about 260 s.
     expect:
       - {stops: totem, to: [strict1, strict2], between: [248s, 262s]}
   as-the-rfc-has-it:
     role: fix
+    about: The queries include Router Alert, as the RFC requires, and all hosts keep receiving multicast.
     network: {switches: {sw1: {querier: {router_alert: on}}}}
     expect:
       - {deliver: totem, result: all}

@@ -1,15 +1,16 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: omping says that all is well, and the cluster dies four minutes later
+scenario: A short omping test passes, but the cluster fails four minutes later
 source:
   - "Red Hat Knowledgebase, solution 33447: a growing Retransmit List, although multicast tests fine"
-  - "Proxmox VE documentation for 5.x, pvecm: a short test does not find snooping without a querier"
+  - "Proxmox VE documentation for 5.x, pvecm: a short test does not detect snooping without a querier"
 symptom:
-  - works for some minutes, then nobody hears anybody
-  - a test says one thing, and the cluster does another
+  - multicast works for a few minutes, then stops on all nodes
+  - test results do not match the behaviour of the cluster
 about: >-
-  Ten seconds of omping lose the first answer at most, which comes while the switch learns: every node has just
-  joined its group, and the switch will remember that for 260 s. The cluster joined when it was started and never
-  again. A switch that floods groups without a member does not do this.
+  A ten-second omping test passes even without a querier, because every node has just joined the test group and the
+  memberships last for 260 s. At most the first reply is lost, while the switch is still learning the members. The
+  cluster joins its group only once, at startup, so its memberships expire. Switches that flood unregistered groups are
+  not affected.
 speed: 40
 duration: 320s
 network:
@@ -20,14 +21,16 @@ traffic:
   test: {omping: all, group: 239.192.55.50, count: 10, start: 20s}
 expect:
   - {reports: test, by: unicast, loss: {at_most: 0%}, exit: 0}
-  - {reports: test, loss: {at_most: 10%}, first: {at_most: 2}, why: The short test says that all is well.}
+  - {reports: test, loss: {at_most: 10%}, first: {at_most: 2}, why: The short test finds no fault.}
 variants:
   as-shipped:
     role: fault
+    about: The switch has no querier by default. omping passes, but the cluster's multicast stops after about 260 s.
     expect:
       - {stops: totem, between: [255s, 275s]}
   switch-queries:
     role: fix
+    about: The querier is enabled on the switch, so omping passes and the cluster's multicast keeps working.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {deliver: totem, result: all}

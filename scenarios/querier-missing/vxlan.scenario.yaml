@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Guests of two hypervisors lose each other, since the switch forgets the group of their VXLAN
+scenario: Guests on two hypervisors lose contact when the VXLAN's group expires on the switch
 source:
-  - "apache/cloudstack#10934: guests behind a VXLAN over multicast lose each other after five minutes"
-  - "RFC 7348 section 4.2: broadcasts and multicast of a VXLAN go to a group that each hypervisor joins"
+  - "apache/cloudstack#10934: guests on a multicast VXLAN lose connectivity after five minutes"
+  - "RFC 7348 section 4.2: a VXLAN sends broadcast and multicast traffic to a group that each hypervisor joins"
   - "Linux, drivers/net/vxlan/vxlan_multicast.c: the group is joined once, when the device is set up"
-symptom: works for some minutes, then nobody hears anybody
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  The guests' own switches are well, and so is unicast between guests that know each other. What they send to all, ARP
-  requests among it, goes to a group in the hypervisors' network. Nobody asks there who is in it.
+  A VXLAN carries the guests' broadcast and multicast traffic, including ARP requests, in a multicast group on the
+  underlay network. The underlay has no querier, so the hypervisors' memberships expire and this traffic stops. The
+  guests' bridges keep working, as does unicast between guests that already know each other's addresses.
 speed: 100
 duration: 400s
 network:
@@ -22,15 +23,17 @@ traffic:
   totem: {group: 239.192.3.20, senders: guest, receivers: guest}
   known: {mesh: guest, group: 239.192.3.21}
 expect:
-  - {deliver: totem, senders: [guest1, guest3], to: [guest1, guest3], result: all, why: They share a bridge.}
+  - {deliver: totem, senders: [guest1, guest3], to: [guest1, guest3], result: all, why: The guests share a bridge.}
   - {deliver: known, by: unicast, result: all}
 variants:
   as-shipped:
     role: fault
+    about: The switch has no querier by default, so multicast between the hypervisors stops after about 260 s.
     expect:
       - {stops: totem, senders: [guest1, guest3], to: [guest2, guest4], between: [250s, 275s]}
   switch-queries:
     role: fix
+    about: The querier is enabled on the underlay switch, and all guests keep receiving multicast.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {deliver: totem, result: all}

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: The querier is in the other VLAN
+scenario: The querier is enabled in the wrong VLAN
 source:
   - 'Proxmox VE wiki, "Multicast notes": this must be set on all VLANs which require multicast'
-  - "Proxmox forum, thread 23795: the querier is a setting of each VLAN"
-symptom: works for some minutes, then nobody hears anybody
+  - "Proxmox forum, thread 23795: the querier is configured per VLAN"
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  "The querier is configured", and it is: in VLAN 10, management. A switch snoops each VLAN by itself, and in
-  VLAN 20, where the cluster is, nobody asks. A switch that floods groups without a member does not do this.
+  A querier is configured, but only in the management VLAN, VLAN 10. A switch snoops on each VLAN independently, so the
+  cluster in VLAN 20 receives no queries and its memberships expire. Switches that flood unregistered groups are not
+  affected.
 speed: 100
 duration: 300s
 network:
@@ -24,11 +25,13 @@ expect:
 variants:
   cluster-vlan-without:
     role: fault
+    about: VLAN 20 has no querier, so the cluster's multicast stops after about 260 s while VLAN 10 keeps working.
     expect:
       - {stops: totem, between: [255s, 275s]}
       - {switch: sw1.20, at: 200s, querier: none}
   both-vlans:
     role: fix
+    about: The querier is also enabled in VLAN 20, and the cluster's multicast keeps working.
     network: {switches: {sw1: {vlans: {20: {querier: on}}}}}
     expect:
       - {deliver: totem, result: all}

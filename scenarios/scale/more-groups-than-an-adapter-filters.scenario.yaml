@@ -1,11 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A virtual machine with more than 32 groups gets those of all others
+scenario: A virtual machine that joins more than 32 groups receives every group on the switch
 source:
-  - "VMware, vSphere Networking 6.0, Multicast Filtering Modes: basic mode above 32 multicast MAC addresses"
-symptom: hosts get multicast that they did not ask for
+  - "VMware, vSphere Networking 6.0, Multicast Filtering Modes: an adapter in basic mode exceeds 32 multicast MAC
+    addresses"
+symptom: hosts receive multicast that is not intended for them
 about: >-
-  A vSphere switch filters by the MAC addresses that each adapter registers, 32 at most; here it is two. With the
-  next group the adapter of vm1 gets every group on the switch, also those that only others want.
+  A vSphere switch in basic filtering mode tracks up to 32 multicast MAC addresses per virtual adapter; this scenario
+  lowers the limit to two. When vm1 joins one more group, its adapter receives all multicast on the switch, including
+  groups that only other virtual machines have joined.
 speed: 20
 duration: 60s
 network:
@@ -28,12 +30,13 @@ expect:
 variants:
   above-the-limit:
     role: fault
+    about: When vm1 joins a third group at 30 s, it also starts to receive a stream that only vm2 has joined.
     expect:
       - {load: vm1, stream: others, from: joins + 1s, at_least: 100%}
       - {deliver: third, to: vm1, from: joins + 1s, result: all}
   snooping-mode:
     role: fix
-    about: "Multicast filtering mode IGMP/MLD snooping, of a distributed switch"
+    about: A distributed switch in the IGMP/MLD snooping filtering mode forwards only the groups that vm1 has joined.
     network: {switches: {vswitch: {profile: vmware-vds-snooping, most_groups_per_port: 0}}}
     expect:
       - {load: vm1, stream: others, from: joins + 1s, at_most: 0%}

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "32 nodes on one switch: works, then dies"
+scenario: A 32-node cluster on a switch without a querier loses multicast after 260 s
 source:
   - "Red Hat Knowledgebase, solution 33447"
   - 'Proxmox VE wiki, "Multicast notes": IGMP snooping'
-symptom: works for some minutes, then nobody hears anybody
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  The same clock as with three nodes; the number of members changes nothing. A switch that floods groups without a
-  member does not do this.
+  Without a querier, the memberships of 32 nodes expire after the same time as those of three nodes. The size of the
+  cluster makes no difference. Switches that flood unregistered groups are not affected.
 speed: 100
 duration: 300s
 topology: {use: one-switch, nodes: 32, profile: juniper-ex}
@@ -17,10 +17,12 @@ expect:
 variants:
   as-shipped:
     role: fault
+    about: The switch has no querier by default, so multicast stops on all nodes after about 260 s.
     expect:
       - {stops: totem, between: [255s, 275s]}
   switch-queries:
     role: fix
+    about: The querier is enabled on the switch, and all nodes keep receiving multicast.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {deliver: totem, result: all}

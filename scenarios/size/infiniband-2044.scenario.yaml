@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: IP over InfiniBand in connected mode carries multicast of 2044 bytes at most
+scenario: IP over InfiniBand in connected mode limits multicast packets to 2044 bytes
 source:
   - "Proxmox VE wiki, Multicast notes: Multicast with Infiniband, Changing netmtu"
-  - "Red Hat, Configuring IP over InfiniBand: the connected mode"
-symptom: small packets arrive, and large ones do not
+  - "Red Hat, Configuring IP over InfiniBand: connected mode"
+symptom: small packets are delivered, but large packets are lost
 about: >-
-  The interfaces say 65520 and unicast uses it. Multicast falls back to datagrams of 2044 bytes, and what is
-  larger is lost. So every test with small packets passes, and so does every test by unicast.
+  The interfaces report an MTU of 65520, but that applies only to unicast. Multicast uses datagram mode, which is
+  limited to 2044 bytes, and larger packets are lost. Tests that use small packets or unicast therefore pass.
 speed: 100
 duration: 40s
 topology: {use: one-switch, nodes: 3, profile: juniper-ex}
@@ -23,22 +23,24 @@ expect:
 variants:
   netmtu-9000:
     role: fault
+    about: The nodes send 9000-byte packets, which are delivered by unicast but lost by multicast.
     expect:
       - {deliver: full, from: 15s, result: none}
   one-byte-too-many:
     role: fault
-    about: 2017 bytes of payload make a packet of 2045
+    about: A payload of 2017 bytes makes a 2045-byte packet, which exceeds the limit by one byte and is lost.
     traffic: {full: {size: 2017}}
     expect:
       - {deliver: full, from: 15s, result: none}
   netmtu-2044:
     role: fix
+    about: A payload of 2016 bytes makes a 2044-byte packet, which fits exactly and is delivered.
     traffic: {full: {size: 2016}}
     expect:
       - {deliver: full, from: 15s, result: all}
   netmtu-1500:
     role: fix
-    about: what corosync does unless it is told otherwise
+    about: The nodes send 1500-byte packets, as corosync does by default, and all of them are delivered.
     traffic: {full: {size: 1472}}
     expect:
       - {deliver: full, from: 15s, result: all}

@@ -1,14 +1,15 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Retransmits without end, and no node is ever lost
+scenario: Partial loss of large packets causes constant retransmissions without any node failure
 source:
-  - "corosync issues 330, 622 and 725: lower netmtu where large packets get lost"
-  - "corosync issue 34: packets larger than what the network carries"
+  - "corosync issues 330, 622 and 725: lower netmtu if large packets are being lost"
+  - "corosync issue 34: packets are larger than the network can carry"
 symptom:
-  - a part of the packets is lost all the time
-  - small packets arrive, and large ones do not
+  - there is constant partial packet loss
+  - small packets are delivered, but large packets are lost
 about: >-
-  A path loses a part of its large packets, and none of the small ones: an overlay whose headers do not fit, or
-  a network card with bad buffers. Tokens pass, so membership holds, and messages are sent again and again.
+  A path drops some large packets but no small ones. Typical causes are an overlay network whose headers exceed the MTU,
+  or a network card with faulty buffers. Corosync's small tokens are delivered, so the cluster membership is stable, but
+  its messages are retransmitted constantly.
 speed: 100
 duration: 120s
 topology: {use: two-switches, nodes: 4, profile: juniper-ex}
@@ -25,11 +26,12 @@ expect:
 variants:
   netmtu-1500:
     role: fault
+    about: The nodes send 1500-byte packets, and about 30% of them are lost between the switches.
     expect:
       - {deliver: full, senders: n1, to: [n2, n4], after: overlay + 1s, result: {loss: {at_least: 10%, at_most: 50%}}}
   netmtu-1000:
     role: fix
-    about: 28 bytes of a packet are headers
+    about: The nodes send 1000-byte packets (972 bytes of payload and 28 of headers), and none are lost.
     traffic: {full: {size: 972}}
     expect:
       - {deliver: full, senders: n1, to: [n2, n4], after: overlay + 1s, result: all}

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "Netgear M4300: without snooping every port gets the cluster's traffic"
+scenario: A Netgear M4300 without snooping floods the cluster's traffic to every port
 source:
   - 'Proxmox VE wiki, "Multicast notes": Netgear Managed Switches'
   - "Netgear, M4200 and M4300 Series Web Management User Manual"
-symptom: hosts get multicast that they did not ask for
+symptom: hosts receive multicast that is not intended for them
 about: >-
-  Delivery never fails while snooping is off; the price is load on every port of the VLAN. What the switch does
-  with snooping on is as this profile models it, so the querier's times are written down here.
+  While snooping is disabled, multicast is always delivered, but it adds load to every port in the VLAN. The switch's
+  behaviour with snooping enabled is taken from its profile, and the fix sets the timers explicitly so that the result
+  does not depend on the profile's defaults.
 speed: 100
 duration: 300s
 network:
@@ -22,10 +23,12 @@ expect:
 variants:
   snooping-off:
     role: fault
+    about: Snooping is disabled, so non-members receive all of the cluster's traffic.
     expect:
       - {load: non-members, at_least: 100%}
   snooping-and-querier:
     role: fix
+    about: Snooping and the querier are both enabled, so only the members receive the cluster's traffic.
     network:
       switches: {sw1: {snooping: on, membership_interval: 260s, querier: {version: 2, query_interval: 125s}}}
     expect:

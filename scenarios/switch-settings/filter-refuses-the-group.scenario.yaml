@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A filter for television channels refuses the cluster's group at one port
+scenario: A leftover IPTV filter blocks the cluster's group on one port
 source:
-  - "Cisco, Catalyst 3550 software configuration guide, page 11-20: reports of denied groups are dropped"
-symptom: some hosts hear nothing, and the others are well
+  - "Cisco, Catalyst 3550 software configuration guide, page 11-20: reports for denied groups are dropped"
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  The port was once that of a subscriber, and still has an IGMP profile that denies 239.192.0.0/16. The switch drops
-  the node's reports of the cluster's group, so that the port never becomes a member. What the node sends passes.
+  The port of n3 was previously used for an IPTV subscriber and still has an IGMP profile that denies 239.192.0.0/16.
+  The switch drops the node's reports for the cluster's group, so the port never becomes a member port. The multicast
+  that n3 sends is still forwarded.
 speed: 50
 duration: 200s
 network:
@@ -21,13 +22,14 @@ expect:
 variants:
   group-refused:
     role: fault
+    about: The IGMP filter is applied to the port of n3, so n3 receives no multicast.
     network: {switches: {sw1: {refused_groups: {239.192.0.0/16: n3}}}}
     expect:
       - {deliver: omping, to: n3, result: none}
       - {switch: sw1, at: 100s, groups: {239.192.3.20: [n1, n2, n4]}}
   filter-removed:
     role: fix
-    about: "no ip igmp filter, on the interface; the node is a member with its next answer"
+    about: "`no ip igmp filter` is entered on the interface at 20 s, and n3 recovers when it answers the next query."
     network: {switches: {sw1: {refused_groups: {239.192.0.0/16: n3}}}}
     timeline:
       - {at: 20s, name: removed, set: {switch: sw1, refused_groups: {}}}

@@ -1,12 +1,14 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: The switch reads IGMPv2 only, and the hosts are asked in IGMPv3
+scenario: A switch that snoops only on IGMPv2 ignores the hosts' IGMPv3 reports
 source:
-  - "3Com, 4500G configuration guide, IGMP snooping, page 1-7: version 2, the default, floods messages of IGMPv3 unread"
+  - "3Com, 4500G configuration guide, IGMP snooping, page 1-7: version 2, the default, floods IGMPv3 messages
+    unprocessed"
   - "RFC 4541 section 2.1.1 (3): messages of unknown types are flooded"
-symptom: no multicast arrives from the first second on, and unicast works
+symptom: multicast never works, but unicast does
 about: >-
-  A router asks in IGMPv3, so all hosts report in it. The switch snoops, but reads IGMPv2 at most: it passes these
-  reports on and learns nobody. Unknown groups are dropped here (drop-unknown), so that nobody hears the others.
+  A router sends IGMPv3 queries, so all hosts send IGMPv3 reports. The switch snoops only on IGMPv2 and earlier, so it
+  floods these reports without learning any members. It is also configured to drop unregistered groups (`drop-unknown`),
+  so no host receives multicast.
 speed: 50
 duration: 300s
 network:
@@ -21,24 +23,25 @@ traffic:
 variants:
   asked-in-igmpv3:
     role: fault
+    about: The router sends IGMPv3 queries, so the switch learns no members and delivers no multicast.
     expect:
       - {deliver: totem, result: none}
       - {switch: sw1, at: 200s, groups: {239.192.3.20: none}, router_ports: none}
   asked-in-igmpv2:
     role: fix
-    about: Hosts report in the version in which they are asked.
+    about: The router sends IGMPv2 queries. The hosts answer in the same version, so the switch learns the members.
     network: {routers: {r1: {querier: {version: 2}}}}
     expect:
       - {deliver: totem, result: all}
   hosts-speak-igmpv2:
     role: fix
-    about: "net.ipv4.conf.all.force_igmp_version=2 on every host"
+    about: With `net.ipv4.conf.all.force_igmp_version=2` on every host, the switch learns the members.
     network: {nodes: {n: {igmp_version: 2}}}
     expect:
       - {deliver: totem, result: all}
   snooping-version-3:
     role: fix
-    about: "igmp-snooping version 3"
+    about: After `igmp-snooping version 3`, the switch processes IGMPv3 reports and forwards the group.
     network: {switches: {sw1: {newest_version: 3}}}
     expect:
       - {deliver: totem, result: all}

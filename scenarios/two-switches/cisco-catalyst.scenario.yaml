@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "Catalyst: members on two switches do not hear each other"
+scenario: Members on two Catalyst switches without a querier cannot exchange multicast
 source:
   - "Cisco document 68131, Multicast Does Not Work in the Same VLAN in Catalyst Switches"
   - "Red Hat article 216463: nodes boot without quorum, or in two halves"
-symptom: half of the nodes do not hear the other half
+symptom: the cluster splits into parts that cannot exchange multicast
 about: >-
-  Each switch knows its own members and confines the group to them. Without a router port it relays no report
-  to the other switch, so from the first second the cluster is two halves. The document offers these ways out.
+  Each switch learns its local members and forwards the group only to them. Without a router port, neither switch
+  forwards reports to the other, so the cluster is split in two from the start. The three fixes are taken from Cisco
+  document 68131.
 speed: 100
 duration: 120s
 network:
@@ -22,12 +23,13 @@ traffic:
 variants:
   as-shipped:
     role: fault
+    about: With the factory defaults, there is no querier and multicast never crosses the trunk.
     expect:
       - {deliver: totem, result: {matrix: {n1: n3, n2: n4, n3: n1, n4: n2}}}
       - {switch: sw1, at: 100s, groups: {239.192.3.20: [n1, n3]}, router_ports: none}
   one-querier:
     role: fix
-    about: "ip igmp snooping querier on sw1 alone: its queries make the trunk a router port of sw2"
+    about: With `ip igmp snooping querier` on sw1 only, sw2 learns the trunk as a router port and multicast works.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {deliver: totem, from: 15s, result: all}
@@ -36,13 +38,15 @@ variants:
       - {switch: sw2, at: 100s, groups: {239.192.3.20: [n2, n4]}, router_ports: sw1, querier: 10.77.254.1}
   static-router-ports:
     role: fix
-    about: "ip igmp snooping vlan V mrouter interface, on both ends of the trunk"
+    about: >-
+      `ip igmp snooping vlan V mrouter interface` makes both ends of the trunk static router ports, so multicast crosses
+      it.
     network: {switches: {sw1: {router_ports: sw2}, sw2: {router_ports: sw1}}}
     expect:
       - {deliver: totem, from: 15s, result: all}
   no-ip-igmp-snooping:
     role: fix
-    about: "no ip igmp snooping on both: heals, and floods every port"
+    about: "`no ip igmp snooping` on both switches restores delivery, but floods multicast to every port."
     network: {switches: {sw1: {snooping: off}, sw2: {snooping: off}}}
     expect:
       - {deliver: totem, result: all}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: "A subscriber outside hears nothing until somebody inside joins"
+scenario: An external receiver gets no multicast until a virtual machine joins the same group
 source:
   - "OVN issue 125: subscribers behind a localnet port get nothing until a virtual machine joins"
   - "ovn-nb(5): mcast_flood, mcast_flood_unregistered"
-symptom: some hosts hear nothing, and the others are well
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  sw1 is the network of virtual machines, which drops groups that nobody inside has joined; its uplink takes what is
-  registered. The subscriber's reports do not come that far, so its reception depends on a machine that has nothing to
-  do with it.
+  Switch sw1 represents a virtual network that drops unregistered groups and forwards only registered groups to its
+  uplink. The reports from the external receiver do not reach sw1. The receiver therefore gets the stream only while an
+  unrelated virtual machine on sw1 is a member of the group.
 speed: 10
 duration: 30s
 network:
@@ -28,16 +28,18 @@ expect:
 variants:
   drops-unregistered:
     role: fault
+    about: Switch sw1 drops unregistered groups, so the external receiver gets nothing until a local host joins at 14 s.
     expect:
       - {deliver: feed, to: outside, until: joined, result: none}
   floods-unregistered:
     role: fix
+    about: Switch sw1 floods unregistered groups, so the external receiver gets the stream from the start.
     network: {switches: {sw1: {unregistered: flood}}}
     expect:
       - {deliver: feed, to: outside, result: all}
   switch-queries:
     role: fix
-    about: The subscriber's reports reach the switch that asks.
+    about: Switch sw1 acts as the querier, so the external receiver's reports reach it and register the group.
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {deliver: feed, to: outside, from: 12s, result: all}

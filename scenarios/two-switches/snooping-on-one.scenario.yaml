@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: Snooping on one of two switches
+scenario: Only one of two switches snoops, and there is no querier
 source:
-  - "Cisco document 68131: why a switch that snoops starves what is behind its trunk"
-  - "RFC 4541 section 2.1.1: reports go to router ports only"
+  - "Cisco document 68131: why a snooping switch does not forward multicast to members across its trunk"
+  - "RFC 4541 section 2.1.1: reports are forwarded only to router ports"
 symptom:
-  - works for some minutes, then nobody hears anybody
-  - half of the nodes do not hear the other half
+  - multicast works for a few minutes, then stops on all nodes
+  - the cluster splits into parts that cannot exchange multicast
 about: >-
-  sw1 snoops and nobody queries; sw2 floods everything, reports too. If the trunk is plugged after the nodes
-  have joined, sw1 never hears of the members behind it: it is one-way. If it was there all the time, the
-  cluster works until sw1's entries age out, and then the nodes of sw1 are alone. A switch that floods groups without
-  a member does not do this.
+  Switch sw1 snoops, while sw2 floods all multicast, including reports. If the trunk is up when the nodes join, the
+  cluster works until the memberships on sw1 expire, which isolates the nodes on sw1. If the trunk comes up later, sw1
+  never learns about the members on sw2, so multicast crosses the trunk in only one direction. Switches that flood
+  unregistered groups are not affected.
 speed: 100
 duration: 300s
 network:
@@ -26,21 +26,23 @@ traffic:
 variants:
   trunk-from-the-start:
     role: fault
+    about: The trunk is up from the start. After about 260 s, only the nodes on sw2 still receive multicast.
     expect:
       - {deliver: totem, until: 250s, result: all}
       - {deliver: totem, from: 278s, result: {matrix: {n1: none, n2: n4, n3: none, n4: n2}}}
   trunk-plugged-later:
     role: fault
+    about: The trunk comes up at 30 s, after the joins, so multicast flows from sw2 to sw1 but not from sw1 to sw2.
     network: {links: [{between: [sw1, sw2], state: down}]}
     timeline:
       - {at: 30s, name: plugged, link_up: [sw1, sw2]}
     expect:
       - {deliver: totem, after: plugged + 5s, until: 250s, result: {matrix: {n1: n3, n2: all, n3: n1, n4: all}},
-         why: sw1 hears sw2 and sw2 does not hear sw1.}
+         why: Multicast crosses the trunk only from sw2 to sw1.}
       - {deliver: totem, from: 278s, result: {matrix: {n1: none, n2: n4, n3: none, n4: n2}}}
   querier:
     role: fix
-    about: "A querier on sw1: a port that comes up is asked at once, the others every 125 s"
+    about: Switch sw1 sends a query every 125 s and whenever a port comes up, so multicast works within 15 s.
     network: {switches: {sw1: {querier: on}}, links: [{between: [sw1, sw2], state: down}]}
     timeline:
       - {at: 30s, name: plugged, link_up: [sw1, sw2]}
@@ -48,6 +50,7 @@ variants:
       - {heals: totem, after: plugged, within: 15s}
   snooping-on-neither:
     role: fix
+    about: Snooping is disabled on both switches, so multicast is flooded and reaches every node.
     network: {switches: {sw1: {snooping: off}}}
     expect:
       - {deliver: totem, result: all}

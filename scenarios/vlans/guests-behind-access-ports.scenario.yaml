@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
-scenario: A cluster of guests on two hypervisors, behind access ports of its VLAN
+scenario: Guests on two hypervisors lose multicast because their VLAN has no querier
 source:
   - "corosync issue 91: a cluster of virtual machines on the bridges of two hosts"
   - 'Proxmox VE wiki, "Multicast notes": querier per VLAN, and querier on bridges'
 symptom:
-  - works for some minutes, then nobody hears anybody
-  - half of the nodes do not hear the other half
+  - multicast works for a few minutes, then stops on all nodes
+  - the cluster splits into parts that cannot exchange multicast
 about: >-
-  Each hypervisor's bridge is plugged into an access port of VLAN 20; the querier of the switch is in VLAN 10.
-  The bridges flood, since they know no querier, and are suspected first. It is the VLAN that nobody asks in:
-  snooping off on the bridges heals nothing. A switch that floods groups without a member does not do this.
+  Each hypervisor's bridge is connected to an access port in VLAN 20, but the switch's querier is in VLAN 10. The
+  bridges are often suspected first, but they flood because they see no querier. It is the switch that drops the traffic
+  when the memberships in VLAN 20 expire. Switches that flood unregistered groups are not affected.
 speed: 100
 duration: 300s
 network:
@@ -32,6 +32,7 @@ expect:
 variants:
   as-found:
     role: fault
+    about: VLAN 20 has no querier, so multicast between the hypervisors stops after about 260 s.
     expect: &dies
       - {deliver: totem, until: 250s, result: all}
       - deliver: totem
@@ -39,18 +40,19 @@ variants:
         result: {matrix: {guest1: guest3, guest2: guest4, guest3: guest1, guest4: guest2}}
   bridges-do-not-snoop:
     role: fault
-    about: multicast_snooping 0 on both
+    about: Setting `multicast_snooping 0` on both bridges does not help, because the switch drops the traffic.
     network: {bridges: {vmbr1: {snooping: off}, vmbr2: {snooping: off}}}
     expect: *dies
   querier-in-the-vlan:
     role: fix
+    about: The querier is also enabled in VLAN 20, and all guests keep receiving multicast.
     network: {switches: {sw1: {vlans: {20: {querier: on}}}}}
     expect:
       - {deliver: totem, from: 15s, result: all}
       - {switch: sw1.20, at: 200s, groups: {239.192.3.20: [vmbr1, vmbr2]}}
   snooping-off-in-the-vlan:
     role: fix
-    about: "set protocols igmp-snooping vlan cluster disable; VLAN 10 snoops on"
+    about: "`set protocols igmp-snooping vlan cluster disable` restores delivery in VLAN 20. VLAN 10 still snoops."
     network: {switches: {sw1: {vlans: {20: {snooping: off}}}}}
     expect:
       - {deliver: totem, result: all}

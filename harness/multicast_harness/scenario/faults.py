@@ -11,7 +11,7 @@ import re
 import sys
 import textwrap
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -20,64 +20,68 @@ from multicast_harness.scenario.flow_style import flow
 from multicast_harness.scenario.source import Mapping, Node, Scalar, Sequence, read
 
 CAUSES = {
-    "querier-missing": "Nobody queries",
-    "querier-lost": "The querier is lost",
-    "two-switches": "Members on both of two switches",
-    "switch-settings": "Settings of switches",
+    "querier-missing": "Missing querier",
+    "querier-lost": "Querier failures, elections and timers",
+    "two-switches": "Snooping across two switches",
+    "switch-settings": "Switch configuration",
     "vlans": "VLANs",
     "linux-bridge": "Linux bridges",
     "open-vswitch": "Open vSwitch",
-    "host-firewall": "The hosts' own firewall",
-    "hosts": "Hosts with habits of their own",
-    "nodes-and-links": "Nodes and links that come and go",
-    "spanning-tree": "The spanning tree",
-    "cables": "Cables that lose",
-    "size": "Packets that are too long",
-    "addressing": "Groups and addresses",
-    "snooping-off": "No snooping",
-    "scale": "Many nodes",
-    "probe-tools": "Tests with omping, asmping and mcfirst",
-    "customers": "Customers: from configurations to the fix",
+    "host-firewall": "Host firewalls",
+    "hosts": "Host configuration and behaviour",
+    "nodes-and-links": "Membership changes and link failures",
+    "spanning-tree": "Spanning tree changes",
+    "cables": "Faulty or filtered links",
+    "size": "Packet size and MTU",
+    "addressing": "Group addressing",
+    "snooping-off": "Snooping disabled",
+    "scale": "Many nodes or groups",
+    "probe-tools": "Testing with omping, asmping and mcfirst",
+    "customers": "Example customer cases",
+    "cluster": "Corosync and Hazelcast clusters",
 }
 """The headings for the folders of ``scenarios/``, in page order. Other folders follow alphabetically."""
 
 _SUFFIX = ".scenario.yaml"
 _WIDTH = 108
-_GLUE = "\0"
+_SPACE_PLACEHOLDER = "\0"
 _NO_CHANGE = frozenset({"role", "about", "expect", "speed", "duration", "quirk"})
 """The variant keys that do not change the network."""
-_HEAD = """\
-# Faults
+_INTRODUCTION = """\
+# Fault catalogue
 
-Written by `make faults` from the files below `scenarios/`, and never by hand.
+This page is generated from the files in `scenarios/`. To change it, edit those files and run `make faults`.
 
-Find what you see in the table, and run the scenario that is like your network. `mcast run` builds it in a
-lab, `mcast predict` computes it at once; both take the file from any folder. A variant with the role
-*fault* shows what goes wrong, a *fix* heals it, a *control* is there to compare with. Run one alone as
-`FILE::VARIANT`, and all faults with `pytest scenarios/ -m fault`. Times are
-[scenario time](glossary.md).
+Look up your symptom in the table, then run the scenario that most closely matches your network. `mcast run`
+runs the scenario in a lab, and `mcast predict` simulates it without a lab. Both commands accept the paths on
+this page from any working directory. All times are given in [scenario time](glossary.md).
 
-A vendor's switch does as its [profile](platforms.md) says. `mcast check FILE` names the values of it that
-nobody has looked up.
+Each scenario has several variants. A *fault* variant reproduces the problem, a *fix* variant resolves it,
+and a *control* variant provides a baseline for comparison. If a variant overrides settings of the base
+scenario, the overrides follow its description. To run a single variant, pass `FILE::VARIANT`. To run all
+fault variants, use `pytest scenarios/ -m fault`.
+
+The behaviour of each vendor's switch is defined by its [profile](platforms.md). `mcast check FILE` lists the
+profile values that have not been confirmed by a source.
 """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Entry:
-    """A scenario file in the catalogue. ``place`` is its path relative to ``scenarios/``."""
+    """A scenario file in the catalogue. ``path`` is relative to ``scenarios/``."""
 
-    place: Path
+    path: Path
     tree: Mapping
 
     @property
     def folder(self) -> str:
         """The top-level folder, which identifies the cause."""
-        return self.place.parts[0]
+        return self.path.parts[0]
 
     @property
     def name(self) -> str:
         """The file name without its suffix."""
-        return self.place.name.removesuffix(_SUFFIX)
+        return self.path.name.removesuffix(_SUFFIX)
 
     def texts(self, key: str) -> tuple[str, ...]:
         """Return the strings under a key whose value is a string or a list of strings."""
@@ -92,13 +96,13 @@ class _Entry:
 def page(folder: Path) -> str:
     """Render the catalogue of all scenario files under ``folder``, whose subfolders are the causes."""
     entries = sorted((_entry(path, folder) for path in folder.glob(f"*/**/*{_SUFFIX}")), key=_order)
-    return "\n".join((_HEAD, *_index(entries), *_chapters(entries)))
+    return "\n".join((_INTRODUCTION, *_index(entries), *_sections(entries)))
 
 
 def _entry(path: Path, folder: Path) -> _Entry:
     tree = read(path)
     assert isinstance(tree, Mapping), path
-    return _Entry(place=path.relative_to(folder), tree=tree)
+    return _Entry(path=path.relative_to(folder), tree=tree)
 
 
 def _order(entry: _Entry) -> tuple[int, str, str]:
@@ -108,19 +112,19 @@ def _order(entry: _Entry) -> tuple[int, str, str]:
 
 def _index(entries: list[_Entry]) -> Iterator[str]:
     """Yield the index table, with a row per symptom and cause. The most common symptoms come first."""
-    yield "| what you see | what may be behind it | scenarios |"
+    yield "| Symptom | Category | Scenarios |"
     yield "|---|---|---|"
     for symptom, _ in Counter(text for entry in entries for text in entry.texts("symptom")).most_common():
-        shown = symptom
-        having = [entry for entry in entries if symptom in entry.texts("symptom")]
-        for cause in dict.fromkeys(entry.cause for entry in having):
-            links = ", ".join(f"[{one.name}](#{one.name})" for one in having if one.cause == cause)
-            yield f"| {shown} | {cause} | {links} |"
-            shown = ""
+        label = symptom
+        matching = [entry for entry in entries if symptom in entry.texts("symptom")]
+        for cause in dict.fromkeys(entry.cause for entry in matching):
+            links = ", ".join(f"[{entry.name}](#{entry.name})" for entry in matching if entry.cause == cause)
+            yield f"| {label} | {cause} | {links} |"
+            label = ""
     yield ""
 
 
-def _chapters(entries: list[_Entry]) -> Iterator[str]:
+def _sections(entries: list[_Entry]) -> Iterator[str]:
     for cause in dict.fromkeys(entry.cause for entry in entries):
         yield f"## {cause}\n"
         for entry in entries:
@@ -129,24 +133,33 @@ def _chapters(entries: list[_Entry]) -> Iterator[str]:
 
 
 def _lines(entry: _Entry) -> Iterator[str]:
-    """Yield an entry's title, explanation, variants and sources, and the command that runs it."""
+    """Yield an entry's title, description and symptoms, the command to run it, its variants and sources."""
     yield f"### {entry.name}\n"
     yield _wrapped(" ".join((f"**{entry.texts('scenario')[0]}.**", *entry.texts("about")))) + "\n"
+    if symptoms := entry.texts("symptom"):
+        yield _wrapped(f"{'Symptoms' if len(symptoms) > 1 else 'Symptom'}: {'; '.join(symptoms)}.") + "\n"
+    yield f"    mcast run scenarios/{entry.path}\n"
     variants = entry.tree.get("variants")
-    for key, change in variants.entries if isinstance(variants, Mapping) else ():
-        yield _wrapped(_variant(key.text, change), "- ")
+    if isinstance(variants, Mapping):
+        yield from _bullet_list("Variants", (_variant(key.text, body) for key, body in variants.entries))
+    yield from _bullet_list("Sources", entry.texts("source"))
+
+
+def _bullet_list(heading: str, items: Iterable[str]) -> Iterator[str]:
+    yield f"{heading}:\n"
+    for item in items:
+        yield _wrapped(item, "- ")
     yield ""
-    yield _wrapped(f"Sources: {'; '.join(entry.texts('source'))}") + "\n"
-    yield f"    mcast run scenarios/{entry.place}\n"
 
 
-def _variant(name: str, change: Node) -> str:
-    """Format a variant's role, name and description, and its changes to the base scenario."""
-    assert isinstance(change, Mapping), name
-    role, about = (" ".join(_texts(change.get(key))) for key in ("role", "about"))
-    changes = flow(change, leave_out=_NO_CHANGE)
-    parts = [part for part in (about.removesuffix("."), f"`{changes}`" if changes else "") if part]
-    return f"{role} `{name}`: {'; '.join(parts) or 'the file as it stands'}"
+def _variant(name: str, body: Node) -> str:
+    """Format a variant's name, role and description, and its changes to the base scenario."""
+    assert isinstance(body, Mapping), name
+    role, about = (" ".join(_texts(body.get(key))) for key in ("role", "about"))
+    sentences = [f"{about.removesuffix('.')}."] if about else []
+    if changes := flow(body, leave_out=_NO_CHANGE):
+        sentences.append(f"Overrides: `{changes}`")
+    return f"`{name}` ({role}): {' '.join(sentences) or 'Runs the base scenario unchanged.'}"
 
 
 def _texts(node: Node | None) -> tuple[str, ...]:
@@ -161,16 +174,16 @@ def _texts(node: Node | None) -> tuple[str, ...]:
 
 def _wrapped(text: str, bullet: str = "") -> str:
     """Wrap text without breaking inline code spans."""
-    whole = re.sub("`[^`]*`", lambda code: code[0].replace(" ", _GLUE), text)
+    protected = re.sub("`[^`]*`", lambda code: code[0].replace(" ", _SPACE_PLACEHOLDER), text)
     filled = textwrap.fill(
-        whole,
+        protected,
         width=_WIDTH,
         initial_indent=bullet,
         subsequent_indent=" " * len(bullet),
         break_long_words=False,
         break_on_hyphens=False,
     )
-    return filled.replace(_GLUE, " ")
+    return filled.replace(_SPACE_PLACEHOLDER, " ")
 
 
 def main(file: Path) -> None:

@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "Three Proxmox VE nodes on an Aruba 2930F whose VLAN has no address"
-source: an invented customer, after the complaints that forums hold
-symptom: works for some minutes, then nobody hears anybody
+scenario: An Aruba 2930F sends no queries because the Proxmox VE cluster's VLAN has no IP address
+source: A fictional customer case, based on problems reported in forums
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  "ip igmp" in a VLAN is snooping with a querier, but that asks only from an address of the VLAN, and this one has none.
-  The nodes' own bridges snoop too. They flood as long as nobody asks, so that it is the switch that goes silent.
+  On this switch, `ip igmp` enables both snooping and the querier in a VLAN. However, the querier runs only if the VLAN
+  has an IP address, and this VLAN has none. The Linux bridges on the three nodes also snoop, but they flood while there
+  is no querier, so it is the switch that stops forwarding the cluster's traffic.
 speed: 30
 duration: 300s
 network:
@@ -34,10 +35,12 @@ expect:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, the switch sends no queries and multicast stops after about 260 s.
     expect:
       - {stops: totem, between: [255s, 275s]}
   healed:
     role: fix
+    about: The switch acts as the querier in VLAN 50, and multicast is delivered without interruption.
     network: {switches: {stock-2930f: {vlans: {50: {querier: on}}}}}
     expect:
       - {deliver: totem, result: all}

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "A Proxmox VE node is alone after a cable of its bond has failed"
-source: an invented customer, after the complaints that forums hold
-symptom: some hosts hear nothing, and the others are well
+scenario: A Proxmox VE node is isolated after its bond fails over to the other switch
+source: A fictional customer case, based on problems reported in forums
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
-  Each node has a bond of two cables to two switches. All went well while all nodes used the same switch. Then ferry1
-  lost a cable for a moment, and has used the other switch since. Both switches snoop and nothing asks for members, so
-  that neither tells the other of them. Unicast works all the time.
+  Each node has an active-backup bond with one link to each of two switches. Multicast works while all nodes use the
+  same switch. After a brief link failure, ferry1 fails over to the other switch and stays there. Both switches snoop
+  but there is no querier, so neither forwards reports to the other. Unicast is not affected.
 speed: 30
 duration: 250s
 network:
@@ -42,12 +42,14 @@ expect:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, ferry1 cannot exchange multicast with the other nodes after the failover.
     expect:
       - {deliver: totem, senders: ferry1, from: 62s, result: none}
       - {deliver: totem, to: ferry1, from: 62s, result: none}
       - {deliver: totem, senders: ferry2, to: ferry3, result: all}
   healed:
     role: fix
+    about: The querier is enabled in VLAN 70 on dock-a, and multicast recovers within 5 s of the failover.
     network: {switches: {dock-a: {vlans: {70: {querier: on}}}}}
     expect:
       - {heals: totem, after: fails, within: 5s}

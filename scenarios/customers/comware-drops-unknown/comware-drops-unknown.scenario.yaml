@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "A stack of Comware switches drops what it calls unknown, after 260 s the cluster's multicast"
-source: an invented customer, after the complaints that forums hold
-symptom: works for some minutes, then nobody hears anybody
+scenario: A Comware stack with drop-unknown and no querier drops the cluster's multicast after 260 s
+source: A fictional customer case, based on problems reported in forums
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  The VLAN snoops with drop-unknown, as a guide to hardening asks for, and has no querier. Nothing asks for
-  members, so after 260 s the group is unknown. Without drop-unknown the switch would flood it then, and nobody
-  would notice.
+  The VLAN has snooping with `drop-unknown`, as a hardening guide recommends, but it has no querier. The memberships
+  expire after 260 s, and the switch then drops the group as unknown multicast. Without `drop-unknown`, the switch would
+  flood the group and the missing querier would go unnoticed.
 speed: 100
 duration: 400s
 network:
@@ -26,10 +26,12 @@ expect:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, there is no querier and multicast stops after about 260 s.
     expect:
       - {stops: totem, between: [255s, 275s]}
   healed:
     role: fix
+    about: The querier is enabled in VLAN 71, and multicast is delivered without interruption.
     network: {switches: {hall-a: {vlans: {71: {querier: on}}}}}
     expect:
       - {deliver: totem, result: all}

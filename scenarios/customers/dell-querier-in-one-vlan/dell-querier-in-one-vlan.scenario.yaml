@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "Two Dell switches have a querier for the management, and none for the cluster"
-source: an invented customer, after the complaints that forums hold
-symptom: half of the nodes do not hear the other half
+scenario: Two Dell switches have a querier in the management VLAN but not in the cluster VLAN
+source: A fictional customer case, based on problems reported in forums
+symptom: the cluster splits into parts that cannot exchange multicast
 about: >-
-  A querier asks in VLAN 10 alone. In the cluster's VLAN 60 the switches learn no router port, so that neither
-  tells the other of its members, and unknown groups do not flood either. Each half hears itself for 260 s. A
-  querier of this platform listens for 125 s before it asks for the first time.
+  The querier is enabled only in VLAN 10. In the cluster's VLAN 60, the switches learn no router port, so they do not
+  forward reports to each other, and they do not flood unregistered groups either. Nodes on the same switch receive each
+  other's multicast for 260 s. On this platform, a querier listens for 125 s before it sends its first query.
 speed: 100
 duration: 400s
 network:
@@ -29,11 +29,13 @@ traffic:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, multicast never crosses the trunk, and it stops entirely after 260 s.
     expect:
       - {deliver: totem, until: 250s, result: {matrix: {hv1: hv2, hv2: hv1, hv3: hv4, hv4: hv3}}}
       - {deliver: totem, from: 280s, result: none}
   healed:
     role: fix
+    about: The querier is enabled in VLAN 60 on row1-top, and all nodes receive multicast from 140 s onwards.
     network: {switches: {row1-top: {vlans: {60: {querier: on}}}}}
     expect:
       - {deliver: totem, from: 140s, result: all}

@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "A stack of two ICX snoops passively, and nobody is active"
-source: an invented customer, after the complaints that forums hold
-symptom: works for some minutes, then nobody hears anybody
+scenario: A stack of two ICX switches uses passive snooping on a network without a querier
+source: A fictional customer case, based on problems reported in forums
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  "ip multicast passive" is snooping that leaves the asking to a router. The router of this network has no multicast,
-  so after 260 s the stack forgets who listens. "multicast active" in the cluster's VLAN makes it ask by itself.
+  `ip multicast passive` enables snooping but relies on a router to send queries. The router on this network does not
+  run multicast, so the memberships on the stack expire after 260 s. Setting `multicast active` in the cluster's VLAN
+  makes the stack send queries itself.
 speed: 100
 duration: 300s
 network:
@@ -25,10 +26,12 @@ expect:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, snooping is passive and multicast stops after about 260 s.
     expect:
       - {stops: totem, between: [255s, 275s]}
   healed:
     role: fix
+    about: The stack acts as the querier in VLAN 70, and multicast is delivered without interruption.
     network: {switches: {mill-icx: {vlans: {70: {querier: on}}}}}
     expect:
       - {deliver: totem, result: all}

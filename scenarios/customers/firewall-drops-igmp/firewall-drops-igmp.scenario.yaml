@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "The switch asks every 125 s, and the mail servers' firewalls drop the question"
-source: an invented customer, after the complaints that forums hold
-symptom: works for some minutes, then nobody hears anybody
+scenario: The firewalls on three mail servers drop the switch's IGMP queries
+source: A fictional customer case, based on problems reported in forums
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  The switch snoops and has a querier, as it should. The nodes' rules were made with care: the cluster's ports are
-  open, everything else is dropped. IGMP is neither UDP nor TCP, so that the queries are dropped too, nobody
-  answers, and the switch forgets all members after 260 s.
+  The switch is configured correctly: it snoops and sends a query every 125 s. The firewall on each node opens the
+  cluster's TCP and UDP ports and drops other traffic by default. IGMP is a separate IP protocol, so the queries are
+  dropped too. The nodes never answer them, and all memberships on the switch expire after 260 s.
 speed: 100
 duration: 400s
 network:
@@ -44,10 +44,12 @@ expect:
 variants:
   as-found:
     role: fault
+    about: With the customer's firewall rules, the queries are dropped and multicast stops after about 260 s.
     expect:
       - {stops: totem, between: [255s, 275s]}
   healed:
     role: fix
+    about: A rule that accepts IGMP is added on every node, and multicast is delivered without interruption.
     network:
       nodes:
         mail1: {firewall: {iptables: &with-igmp [*pasted, -I INPUT -p igmp -j ACCEPT]}}

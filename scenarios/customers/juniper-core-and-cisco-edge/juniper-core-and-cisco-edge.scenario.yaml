@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "The core asks every 300 s, and all switches forget after 260 s"
-source: an invented customer, after the complaints that forums hold
-symptom: multicast stops for a while and comes back by itself
+scenario: The core switch sends a query every 300 s, but memberships expire after 260 s
+source: A fictional customer case, based on problems reported in forums
+symptom: multicast stops temporarily and recovers without intervention
 about: >-
-  Somebody has set the querier's interval to 300 s, to have less IGMP on the network. Members answer, are
-  forgotten 260 s later, and hear nothing until the next query. Short tests pass, and the cluster falls apart some
-  times an hour.
+  The query interval was raised to 300 s to reduce IGMP traffic. On all switches, a membership expires 260 s after the
+  last report, so the members receive no multicast between that time and the next query. Short tests pass, but the
+  cluster falls apart several times an hour.
 speed: 100
 duration: 400s
 network:
@@ -34,12 +34,14 @@ traffic:
 variants:
   as-found:
     role: fault
+    about: With the customer's query interval of 300 s, multicast stops shortly before each query and then recovers.
     expect:
       - {deliver: totem, until: 325s, result: all}
       - {deliver: totem, senders: store1, to: [store2, store4], from: 347s, until: 360s, result: none}
       - {heals: totem, after: 370s, within: 15s}
   healed:
     role: fix
+    about: The query interval is reset to its default, and multicast is delivered without interruption.
     network: {switches: {core: {vlans: {52: {querier: {query_interval: null}}}}}}
     expect:
       - {deliver: totem, result: all}

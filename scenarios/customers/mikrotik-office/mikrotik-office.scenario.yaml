@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "Three nodes in an office behind a MikroTik and an ICX lose each other, one at once"
-source: an invented customer, after the complaints that forums hold
+scenario: A MikroTik and an ICX switch without a querier cut off one node at once and the others after 260 s
+source: A fictional customer case, based on problems reported in forums
 symptom:
-  - some hosts hear nothing, and the others are well
-  - works for some minutes, then nobody hears anybody
+  - some hosts receive no multicast while the others are unaffected
+  - multicast works for a few minutes, then stops on all nodes
 about: >-
-  Both switches snoop, and neither asks for members: the MikroTik has multicast-querier=no, the ICX is passive.
-  The MikroTik floods as long as it hears no query, but the ICX does not, so node-a behind the MikroTik hears
-  nothing from the first second on. After 260 s the ICX has forgotten its own two nodes, too.
+  Both switches snoop, but neither sends queries: the MikroTik has `multicast-querier=no` and the ICX is in passive
+  mode. The MikroTik floods multicast while there is no querier, but the ICX does not, so node-a on the MikroTik never
+  receives the other nodes' traffic. After 260 s, the memberships of the two nodes on the ICX expire as well.
 speed: 100
 duration: 400s
 network:
@@ -30,11 +30,13 @@ traffic:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, node-a receives no multicast, and the other nodes stop receiving at 260 s.
     expect:
       - {deliver: totem, until: 250s, result: {matrix: {node-a: [node-b, node-c], node-b: node-c, node-c: node-b}}}
       - {deliver: totem, from: 280s, result: none}
   healed:
     role: fix
+    about: The querier is enabled on the ICX, and all three nodes receive multicast without interruption.
     network: {switches: {cellar-icx: {vlans: {1: {querier: on}}}}}
     expect:
       - {deliver: totem, result: all}

@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "A NAS sends to three workstations, and after some minutes to the whole office"
-source: an invented customer, after the complaints that forums hold
-symptom: hosts get multicast that they did not ask for
+scenario: A stream from a NAS to three workstations is flooded to the whole office after a few minutes
+source: A fictional customer case, based on problems reported in forums
+symptom: hosts receive multicast that is not intended for them
 about: >-
-  The M4300 snoops, and its querier is enabled, but without an address it does not ask. After 260 s the switch has
-  forgotten who listens, and floods what the NAS sends to every port of the VLAN, the printer's included.
+  The Netgear M4300 has snooping and its querier enabled, but the querier has no IP address and therefore sends no
+  queries. After 260 s, the memberships expire and the switch floods the stream to every port in the VLAN, including the
+  printer's port.
 speed: 100
 duration: 400s
 network:
@@ -28,10 +29,12 @@ expect:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, every non-member receives the stream once the memberships expire.
     expect:
       - {load: non-members, from: 280s, at_least: 100%}
   healed:
     role: fix
+    about: The querier is given an IP address, and the stream is forwarded only to the three workstations.
     network: {switches: {studio-m4300: {vlans: {80: {querier: {address: 10.80.0.250}}}}}}
     expect:
       - {deliver: pictures, result: all}

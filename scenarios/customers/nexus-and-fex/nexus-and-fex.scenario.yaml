@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "Four nodes on the FEXes of a Nexus, whose querier is in the servers' VLAN"
-source: an invented customer, after the complaints that forums hold
-symptom: works for some minutes, then nobody hears anybody
+scenario: A Nexus has a querier in the server VLAN but not in the heartbeat VLAN
+source: A fictional customer case, based on problems reported in forums
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  "The querier is configured", and it is: in VLAN 20. The heartbeat has VLAN 210 to itself, where nobody asks, and with
-  optimised multicast flooding a group that has lost its members reaches no port at all. FEXes have no say in this.
+  The customer reports that a querier is configured, but it is in VLAN 20. The heartbeat of the four nodes uses VLAN
+  210, which has no querier. With optimised multicast flooding, the switch does not forward a group to any port once its
+  memberships have expired. The nodes are connected through fabric extenders (FEX), which play no part in the fault.
 speed: 100
 duration: 300s
 network:
@@ -25,10 +26,12 @@ expect:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, VLAN 210 has no querier and multicast stops after about 260 s.
     expect:
       - {stops: totem, between: [255s, 275s]}
   healed:
     role: fix
+    about: The querier is enabled in VLAN 210, and multicast is delivered without interruption.
     network: {switches: {vault-n5k: {vlans: {210: {querier: on}}}}}
     expect:
       - {deliver: totem, result: all}

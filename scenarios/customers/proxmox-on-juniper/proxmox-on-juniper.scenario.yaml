@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "Three Proxmox VE nodes on one Juniper EX fall apart after 260 s"
-source: an invented customer, after the complaints that forums hold
-symptom: works for some minutes, then nobody hears anybody
+scenario: A three-node Proxmox VE cluster on a Juniper EX falls apart after 260 s
+source: A fictional customer case, based on problems reported in forums
+symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
-  The switch snoops as shipped, and nothing asks for members. omping shows it: unicast arrives, and multicast does
-  for 260 s. An interface of the VLAN that runs IGMP is the querier that is missing.
+  The switch snoops by default, and the network has no querier. The customer's omping output shows the typical pattern:
+  unicast keeps working, while multicast stops after 260 s. Enabling IGMP on the VLAN's routed interface provides the
+  missing querier.
 speed: 100
 duration: 400s
 network:
@@ -55,10 +56,12 @@ expect:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, the memberships expire and all nodes lose quorum.
     expect:
       - {cluster: ring, at: 380s, quorate: none}
   healed:
     role: fix
+    about: The switch acts as the querier in VLAN 44, and the ring stays intact.
     network: {switches: {sw-rack1: {vlans: {44: {querier: on}}}}}
     expect:
       - {cluster: ring, at: 380s, ring: whole, since: 60s, new_rings: 0}

@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "The trunk between an Arista and a Catalyst lacks the cluster's VLAN at one end"
-source: an invented customer, after the complaints that forums hold
-symptom: half of the nodes do not hear the other half
+scenario: The cluster's VLAN is missing from one end of the trunk between an Arista and a Catalyst
+source: A fictional customer case, based on problems reported in forums
+symptom: the cluster splits into parts that cannot exchange multicast
 about: >-
-  The new VLAN was added to the trunk on the Catalyst, and forgotten on the Arista. omping tells that it is no matter of
-  multicast: the other half does not answer by unicast either. VLAN 10 works all the time, so the cable is well.
+  The new VLAN was added to the trunk on the Catalyst but not on the Arista. The omping output shows that the fault is
+  not specific to multicast, because the nodes on the other switch do not answer by unicast either. VLAN 10 works
+  throughout, which rules out a faulty cable.
 speed: 100
 duration: 120s
 network:
@@ -28,10 +29,12 @@ traffic:
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, each node can reach only the other node on the same switch.
     expect:
       - {deliver: totem, result: {matrix: {crane1: crane2, crane2: crane1, crane3: crane4, crane4: crane3}}}
   healed:
     role: fix
+    about: The trunk carries VLAN 44 at both ends, and all nodes receive each other's multicast.
     network: {links: [[yard-core, yard-leaf]]}
     expect:
       - {deliver: totem, from: 15s, result: all}

@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=../../../schema/scenario.schema.json
-scenario: "A cluster on two Catalysts halves where the trunk is"
-source: an invented customer, after the complaints that forums hold
-symptom: half of the nodes do not hear the other half
+scenario: A cluster on two Catalyst switches without a querier splits at the trunk
+source: A fictional customer case, based on problems reported in forums
+symptom: the cluster splits into parts that cannot exchange multicast
 about: >-
-  Both switches snoop as shipped, and nothing asks for members. So neither learns a router port, and neither tells the
-  other what its nodes have joined: each half forms a ring of its own. At 260 s the entries have aged out and the halves
-  find each other, until the next node joins. One querier on either switch is enough.
+  Both switches snoop by default, and the network has no querier. Neither switch learns a router port or forwards
+  reports to the other, so the nodes on each switch form a separate ring. At 260 s the memberships expire and the two
+  halves merge, but they split again the next time a node joins the group. A single querier on either switch resolves
+  the fault.
 speed: 100
 duration: 300s
 network:
@@ -72,10 +73,12 @@ expect: []
 variants:
   as-found:
     role: fault
+    about: With the customer's configuration, the ring is split and no node has quorum.
     expect:
       - {cluster: ring, at: 200s, ring: split, quorate: none}
   healed:
     role: fix
+    about: The querier is enabled in VLAN 60 on hall-east, and all four nodes form a stable, quorate ring.
     network: {switches: {hall-east: {vlans: {60: {querier: on}}}}}
     expect:
       - {cluster: ring, at: 60s, ring: whole, quorate: all}

@@ -1,4 +1,4 @@
-"""The catalogue of faults says what the scenario files say, and the shipped page is up to date."""
+"""The fault catalogue reflects the scenario files, and the committed page is up to date."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from multicast_harness.scenario.faults import page
 ROOT = Path(__file__).parents[3]
 
 FILE = """\
-scenario: Nobody asks
+scenario: No querier
 source: [RFC 4541, a forum]
 symptom: [it stops, it never worked]
 about: >-
@@ -32,7 +32,7 @@ def test_the_shipped_page_is_fresh() -> None:
     assert shipped == page(ROOT / "scenarios"), "run: make faults"
 
 
-def test_an_entry_has_all_that_a_file_says(tmp_path: Path) -> None:
+def test_an_entry_contains_all_descriptive_fields(tmp_path: Path) -> None:
     (tmp_path / "my-cause").mkdir()
     (tmp_path / "my-cause" / "silent.scenario.yaml").write_text(FILE, encoding="utf-8")
     text = page(tmp_path)
@@ -42,22 +42,33 @@ def test_an_entry_has_all_that_a_file_says(tmp_path: Path) -> None:
 
 ### silent
 
-**Nobody asks.** A switch that snoops forgets its members.
+**No querier.** A switch that snoops forgets its members.
 
-- fault `as-found`: the file as it stands
-- fix `asked`: A querier is switched on; `network: {switches: {sw1: {querier: on}}}`
-
-Sources: RFC 4541; a forum
+Symptoms: it stops; it never worked.
 
     mcast run scenarios/my-cause/silent.scenario.yaml
+
+Variants:
+
+- `as-found` (fault): Runs the base scenario unchanged.
+- `asked` (fix): A querier is switched on. Overrides: `network: {switches: {sw1: {querier: on}}}`
+
+Sources:
+
+- RFC 4541
+- a forum
 """)
 
 
-def test_what_most_files_complain_of_comes_first(tmp_path: Path) -> None:
+def test_the_most_common_symptom_comes_first(tmp_path: Path) -> None:
     for folder, name, symptom in (("vlans", "a", "rare"), ("vlans", "b", "usual"), ("hosts", "c", "usual")):
         (tmp_path / folder).mkdir(exist_ok=True)
         text = FILE.replace("[it stops, it never worked]", symptom)
         (tmp_path / folder / f"{name}.scenario.yaml").write_text(text, encoding="utf-8")
     rows = re.findall(r"^\| (.*?) ?\| (.*) \| \[(\w)\]", page(tmp_path), re.MULTILINE)
-    expected = [("usual", "VLANs", "b"), ("", "Hosts with habits of their own", "c"), ("rare", "VLANs", "a")]
+    expected = [
+        ("usual", "VLANs", "b"),
+        ("", "Host configuration and behaviour", "c"),
+        ("rare", "VLANs", "a"),
+    ]
     assert rows == expected
