@@ -75,7 +75,10 @@ class _Pair:
                 doubts.append(f"{difference.hop} at {phrases.moment(difference.at_s)}: {why}")
             else:
                 certain.append(difference)
-        chance = tuple(f"not compared, since chance decides: the tables of {name}" for name in sorted(loose))
+        chance = tuple(
+            f"the tables of {name} were not compared because they depend on random packet loss"
+            for name in sorted(loose)
+        )
         left, right = self._names()
         return Comparison(
             left=left,
@@ -92,7 +95,7 @@ class _Pair:
             "" if history.started is None else history.started.backend
             for history in (self._left, self._right)
         )
-        return left or "one run", (f"{right} again" if right == left else right) or "the other run"
+        return left or "one run", (f"{right} (second run)" if right == left else right) or "the other run"
 
     def _changes(self) -> Iterator[float]:
         for tables in self._tables:
@@ -117,8 +120,8 @@ class _Pair:
                 at_s=stream.sent_at(alone[0][0]),
                 until_s=stream.sent_at(alone[-1][1] - 1),
                 hop=sender,
-                left=more if by_left else "does not send them",
-                right="does not send them" if by_left else more,
+                left=more if by_left else "does not send these datagrams",
+                right="does not send these datagrams" if by_left else more,
                 hosts=(sender,),
             )
 
@@ -148,8 +151,11 @@ class _Pair:
                 at_s=at_s,
                 until_s=last_moment_s(expectation),
                 hop=expectation.switch if isinstance(expectation, ExpectTables) else place,
-                left=f"judges line {expectation.where.line} {ours.status.value}: {ours.got}",
-                right=f"{theirs.status.value}: {theirs.got}",
+                left=(
+                    f"evaluates the expectation on line {expectation.where.line} as {ours.status.value}: "
+                    f"{ours.got}"
+                ),
+                right=f"evaluates it as {theirs.status.value}: {theirs.got}",
                 hosts=() if wrong is None else (wrong.sender, wrong.receiver),
             )
 
@@ -162,12 +168,15 @@ class _Pair:
             if Status.INCONCLUSIVE in {ours.status, theirs.status} and not self._is_loose(ours, loose):
                 why = ours if ours.status is Status.INCONCLUSIVE else theirs
                 line = why.expectation.where.line
-                yield f"line {line} is inconclusive in one run: {why.machine or why.got}"
+                yield f"the expectation on line {line} is inconclusive in one run: {why.machine or why.got}"
 
     def _unfinished(self) -> Iterator[str]:
         for name, history in zip(self._names(), (self._left, self._right), strict=True):
             if not history.complete:
-                yield f"{name} did not finish: compared until {phrases.moment(self._until_s)}"
+                yield (
+                    f"{name} did not finish, so the runs were compared only up to "
+                    f"{phrases.moment(self._until_s)}"
+                )
 
     def _machine(self, difference: Difference) -> str:
         """Describe drops on the test host that could have caused the difference. Empty if there are none."""

@@ -83,12 +83,14 @@ class Deliveries:
     def notes(self) -> tuple[str, ...]:
         """Describe the deliveries that were not compared datagram by datagram."""
         found = [
-            f"not compared, since chance decides: what {host} receives of {name}, behind such a switch"
+            f"deliveries of {name} to {host} were not compared because they pass through a switch whose "
+            "tables depend on random packet loss"
             for name, host in self._left_out
         ]
         found += [
-            f"compared by loss: what {one.host} {'gets' if one.by_socket else 'sees'} of {one.stream.name} "
-            f"({phrases.share(one.left / one.total)} and {phrases.share(one.right / one.total)} lost)"
+            f"datagrams of {one.stream.name} {'delivered' if one.by_socket else 'flooded'} to {one.host} "
+            f"were compared by loss ratio ({phrases.share(one.left / one.total)} and "
+            f"{phrases.share(one.right / one.total)} lost)"
             for one in self._shares.values()
             if one.total
         ]
@@ -117,7 +119,7 @@ class Deliveries:
             until_s=self._until_s,
             hop=one.host,
             left=f"loses {one.left} of {phrases.count(one.total, 'datagram')} of {one.stream.name}",
-            right=f"loses {one.right}; a difference of up to {allowed:.0f} may be chance",
+            right=f"loses {one.right}; random loss can explain a difference of up to {allowed:.0f}",
             hosts=(one.senders[0], one.host),
         )
 

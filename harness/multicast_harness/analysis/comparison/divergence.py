@@ -31,7 +31,7 @@ class PathsOfRuns:
         if not ends:
             return f"between {one.sender} and {one.host}"
         if last == len(ends) - 1:
-            return f"the cable {ends[last].device}:{ends[last].port} to {one.host}"
+            return f"the link from {ends[last].device}:{ends[last].port} to {one.host}"
         return f"between {ends[last].device} and {one.host}"
 
     def _passed(self, one: UnequalRows, number: int, switch: str) -> bool:

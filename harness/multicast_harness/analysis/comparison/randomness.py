@@ -132,7 +132,7 @@ class Sides:
 
     def _joined(self, device: str, *, cut: Cable | None = None, without: str = "") -> frozenset[str]:
         """Return the devices reachable from ``device`` with link ``cut`` or device ``without`` removed."""
-        import networkx  # noqa: PLC0415  slow to import, and few comparisons have such a cable
+        import networkx  # noqa: PLC0415  slow to import, and rarely needed
 
         graph = networkx.Graph((a.device, b.device) for a, b in self._cables if (a, b) != cut)
         graph.add_node(device)

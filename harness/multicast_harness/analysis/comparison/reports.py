@@ -78,8 +78,8 @@ class _Side:
     def told(self, tool: PlanTool, cast: str, peer: str) -> str:
         """Describe the loss."""
         return (
-            f"lost {phrases.share(self.loss)} of {phrases.count(self.asked, f'{cast} answer')} of {peer} "
-            f"({tool.name})"
+            f"lost {phrases.share(self.loss)} of {phrases.count(self.asked, f'{cast} response')} from "
+            f"{peer} ({tool.name})"
         )
 
 
@@ -97,7 +97,7 @@ def _of_host(tool: PlanTool, host: str, left: History, right: History) -> Iterat
 
 
 def _of_status(tool: PlanTool, host: str, statuses: list[int], until_s: float) -> Difference:
-    ours, theirs = (f"ends {tool.name} with exit status {status}" for status in statuses)
+    ours, theirs = (f"reports exit status {status} for {tool.name}" for status in statuses)
     return Difference(
         subject=DifferenceKind.REPORT, at_s=tool.start_s, until_s=until_s, hop=host, left=ours, right=theirs
     )

@@ -21,10 +21,10 @@ from multicast_harness.scenario.profiles import DataPlane
 _ALL_SNOOPERS = "ff02::6a"
 """RFC 4286 section 7"""
 _MODES = {
-    "off": "has snooping off",
-    "flood": "snoops and floods unregistered groups",
-    "router-ports": "snoops and sends unregistered groups to router ports only",
-    "drop": "snoops and drops unregistered groups",
+    "off": "has snooping disabled",
+    "flood": "has snooping enabled and floods unregistered groups",
+    "router-ports": "has snooping enabled and forwards unregistered groups only to router ports",
+    "drop": "has snooping enabled and drops unregistered groups",
 }
 
 
@@ -87,8 +87,8 @@ def _has(line: Line, series: Series, at_s: float, until_s: float) -> str:
         else f"{phrases.moment(then.at_s)}{in_brackets(then.cause)}"
     )
     if now.state is None:
-        return f"{_lacks(line)}{since}{f', but from {next_at}' if next_at else ''}"
-    return f"{_holds(line, now.state)}{since} {f'until {next_at}' if next_at else 'to the end'}"
+        return f"{_lacks(line)}{since}{f'; this changes at {next_at}' if next_at else ''}"
+    return f"{_holds(line, now.state)}{since} until {next_at or 'the end of the run'}"
 
 
 def _holds(line: Line, state: str) -> str:
@@ -96,11 +96,11 @@ def _holds(line: Line, state: str) -> str:
     match line.table:
         case "member":
             of = f" ({state})" if state else ""
-            return f"has {line.port} as a member of {line.group}{of}"
+            return f"has {line.port} as a member port for {line.group}{of}"
         case "router-port":
             return f"has {line.port} as {'an MLD' if mld else 'a'} router port"
         case "querier":
-            return f"knows the {mld}querier {state}"
+            return f"has {state} as the {mld}querier"
         case _:
             return f"{_MODES.get(state, state)}{' (MLD)' if mld else ''}"
 
@@ -109,10 +109,10 @@ def _lacks(line: Line) -> str:
     mld = "MLD " if line.protocol == "mld" else ""
     match line.table:
         case "member":
-            return f"does not have {line.port} as a member of {line.group}"
+            return f"does not have {line.port} as a member port for {line.group}"
         case "router-port":
             return f"does not have {line.port} as {'an MLD' if mld else 'a'} router port"
         case "querier":
-            return f"knows no {mld}querier"
+            return f"has no {mld}querier"
         case _:
-            return f"does not say whether it snoops{' (MLD)' if mld else ''}"
+            return f"does not report whether {mld}snooping is enabled"

@@ -37,15 +37,18 @@ A lab's Open vSwitch advances in steps of the same length.
 def tolerance_of(plan: Plan, left: History, right: History) -> Tolerance:
     """Return how long the two runs may differ, with the reasons."""
     parts = (
-        (longest_answer_s(plan), "hosts answer and repeat at random moments"),
-        (longest_response_s(plan), "queriers and hosts sent messages up to that long before the start"),
+        (longest_answer_s(plan), "hosts send and repeat their reports after random delays"),
+        (
+            longest_response_s(plan),
+            "queries and reports may have been sent up to that long before the scenario started",
+        ),
         (SETTLES_IN_REAL_S * plan.speed, "a lab takes time to settle"),
-        (TICK_REAL_S * plan.speed, "a kernel's timers fire only at its ticks"),
+        (TICK_REAL_S * plan.speed, "kernel timers expire only on clock ticks"),
         (left.guard_s + right.guard_s, "frames take time to cross a lab"),
-        (_late_s(plan, left) + _late_s(plan, right), "this machine was late"),
-        (_clockwork_s(plan), "Open vSwitch counts whole seconds, and its tables are read at intervals"),
-        (_coarse_s(plan), "timers of a Linux bridge fire up to an eighth of their time late"),
-        (_jitter_s(plan), "cables vary their delay"),
+        (_late_s(plan, left) + _late_s(plan, right), "this host had scheduling delays"),
+        (_clockwork_s(plan), "Open vSwitch timers have a resolution of one second and its tables are polled"),
+        (_coarse_s(plan), "Linux bridge timers can expire late by up to an eighth of their interval"),
+        (_jitter_s(plan), "link delays have jitter"),
     )
     return Tolerance(parts=tuple((round(seconds, 3), why) for seconds, why in parts if seconds >= _NOTABLE_S))
 
@@ -87,9 +90,7 @@ def _coarse_s(plan: Plan) -> float:
 
 
 def _clockwork_s(plan: Plan) -> float:
-    """Return the maximum lateness of a native Open vSwitch entry, whose clock advances and is polled in
-    steps.
-    """
+    """Return how late the expiry of a native Open vSwitch entry can be, given its clock and polling."""
     genuine = any(switch.data_plane is DataPlane.OPENVSWITCH for switch in plan.switches)
     return 1.0 + 2 * TICK_REAL_S * plan.speed if genuine else 0.0
 

@@ -9,8 +9,8 @@ from multicast_harness.analysis.observations.causes import in_brackets, sentence
 from multicast_harness.analysis.observations.model import Mode, TableLine
 
 _UNREGISTERED = {
-    "flood": "unregistered groups flood",
-    "router-ports": "unregistered groups go to router ports only",
+    "flood": "unregistered groups are flooded",
+    "router-ports": "unregistered groups are forwarded only to router ports",
     "drop": "unregistered groups are dropped",
 }
 
@@ -35,12 +35,12 @@ def names(found: tuple[str, ...], most: int = 8) -> str:
 
 
 def change(line: TableLine | Mode) -> str:
-    """Format a table change: ``20.1 s sw1: p2 is no longer a member of 239.192.0.1 (...)``."""
+    """Format a table change: ``20.1 s sw1: p2 is no longer a member port for 239.192.0.1 (...)``."""
     return f"{moment(line.at_s)} {line.switch}: {what_changed(line)}"
 
 
 def what_changed(line: TableLine | Mode) -> str:
-    """Format a change without its time and switch: ``p2 is no longer a member of 239.192.0.1 (...)``."""
+    """Format a table change like ``change``, but without the time and the switch name."""
     what = _line(line) if isinstance(line, TableLine) else _mode(line)
     return what if sentence(line.cause) in what else f"{what}{in_brackets(line.cause)}"
 
@@ -53,13 +53,13 @@ def _line(line: TableLine) -> str:
         case "member":
             of = f" ({line.filter})" if line.filter else ""
             state = "became" if line.present else "is no longer"
-            return f"{line.port} {state} a member of {line.group}{of}"
+            return f"{line.port} {state} a member port for {line.group}{of}"
         case "router-port":
             of = "an MLD" if line.protocol == "mld" else "a"
             return f"{line.port} {'became' if line.present else 'is no longer'} {of} router port"
         case _:
             of = "MLD querier" if line.protocol == "mld" else "querier"
-            return f"{of} {line.address} {'became known' if line.present else 'is gone'}"
+            return f"{of} {line.address} {'was learned' if line.present else 'is no longer present'}"
 
 
 def _mode(mode: Mode) -> str:

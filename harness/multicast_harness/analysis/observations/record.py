@@ -79,7 +79,7 @@ _BINARY: int = getattr(os, "O_BINARY", 0)
 def _encode_cause(value: object) -> str:
     if isinstance(value, Cause):
         return stored_sentence(value)
-    raise TypeError(f"cannot be written: {value!r}")
+    raise TypeError(f"cannot serialise {value!r} in a record")
 
 
 _ENCODE = json.JSONEncoder(separators=(",", ":"), check_circular=False, default=_encode_cause).encode
@@ -155,7 +155,7 @@ def read(path: Path) -> tuple[Record, ...]:
     try:
         *lines, tail = file.read_bytes().split(b"\n")
     except OSError as error:
-        raise _damaged(file, 1, f"cannot be read: {error.strerror}") from error
+        raise _damaged(file, 1, f"cannot read the file: {error.strerror}") from error
     records = [_record(file, number, line) for number, line in enumerate(lines, start=1)]
     if _is_whole(tail):
         records.append(_record(file, len(lines) + 1, tail))
@@ -217,7 +217,7 @@ class _Form:
 def _exactly(kind: type) -> Convert:
     def convert(value: Any) -> Any:
         if type(value) is not kind:
-            raise TypeError(f"is not {_WORDS[kind]}: {value!r}")
+            raise TypeError(f"expected {_WORDS[kind]}, got {value!r}")
         return value
 
     return convert
@@ -228,18 +228,18 @@ def _number(value: Any) -> float:
         return value
     if type(value) is int:
         return float(value)
-    raise TypeError(f"is not a number: {value!r}")
+    raise TypeError(f"expected a number, got {value!r}")
 
 
 def _names(value: Any) -> tuple[str, ...]:
     if type(value) is not list or not all(type(item) is str for item in value):
-        raise TypeError(f"is not a list of names: {value!r}")
+        raise TypeError(f"expected a list of names, got {value!r}")
     return tuple(value)
 
 
 def _counters(value: Any) -> dict[str, int]:
     if type(value) is not dict or not all(type(item) is int for item in value.values()):
-        raise TypeError(f"is not a mapping to whole numbers: {value!r}")
+        raise TypeError(f"expected a mapping of names to integers, got {value!r}")
     return value
 
 
@@ -254,7 +254,7 @@ def _cause(value: Any) -> Cause:
     return cause_of(_text(value))
 
 
-_WORDS: dict[type, str] = {str: "a text", int: "a whole number", bool: "true or false"}
+_WORDS: dict[type, str] = {str: "a string", int: "an integer", bool: "true or false"}
 _CONVERTS: dict[Any, Convert] = {
     **{kind: _exactly(kind) for kind in _WORDS},
     float: _number,
@@ -294,23 +294,25 @@ def _record(file: Path, number: int, line: bytes) -> Record:
     try:
         data = _DECODE(line.decode("utf-8"))
     except ValueError as error:
-        raise _damaged(file, number, f"is no record: {error}") from error
+        raise _damaged(file, number, f"invalid record: {error}") from error
     if type(data) is not dict or type(kind := data.pop("t", None)) is not str:
-        raise _damaged(file, number, 'is no record: a JSON object with a "t" is wanted')
+        raise _damaged(file, number, 'invalid record: expected a JSON object with a "t" field')
     if kind not in KINDS:
-        raise _damaged(file, number, f"unknown kind of record {kind!r}; known: {', '.join(KINDS)}")
+        raise _damaged(file, number, f"unknown record type {kind!r}; valid types: {', '.join(KINDS)}")
     form = _form_of(KINDS[kind])
     converts = form.converts
     try:
         for name, value in data.items():
             data[name] = converts[name](value)
     except KeyError as error:
-        raise _damaged(file, number, f"a record {kind!r} has no field {error}") from error
+        raise _damaged(file, number, f"unknown field {error} in a record of type {kind!r}") from error
     except TypeError as error:
-        raise _damaged(file, number, f"{name!r} of a record {kind!r} {error}") from error
+        raise _damaged(
+            file, number, f"invalid field {name!r} in a record of type {kind!r}: {error}"
+        ) from error
     if not form.required <= data.keys():
         missing = ", ".join(name for name in form.names if name in form.required and name not in data)
-        raise _damaged(file, number, f"a record {kind!r} lacks {missing}")
+        raise _damaged(file, number, f"a record of type {kind!r} is missing required fields: {missing}")
     return form.make(**data)
 
 

@@ -40,7 +40,9 @@ _AHEAD = 4
 It is kept small because every task on a lost worker is charged with a failure
 (``distributed.scheduler.allowed-failures``).
 """
-_SAME_THERE = "install there what is installed here, from the same source, and start the workers again"
+_SAME_THERE = (
+    "install the same build of multicast-harness on the workers as on this host, then restart the workers"
+)
 
 Known = Plan | Answer[Any] | HarnessError
 Result = TypeVar("Result")
@@ -107,8 +109,8 @@ class Cluster:
                 if self._look():
                     alone_s = time.monotonic()
                 elif time.monotonic() - alone_s > _WORKERS_WITHIN_S:
-                    cure = f"start some: dask worker {self.address} --nworkers auto --nthreads 1"
-                    raise HostError(f"the scheduler at {self.address} has no workers", cure) from None
+                    cure = f"start workers with: dask worker {self.address} --nworkers auto --nthreads 1"
+                    raise HostError(f"the Dask scheduler at {self.address} has no workers", cure) from None
 
     def _look(self) -> int:
         """Return the total number of worker threads. The value is cached briefly."""
@@ -128,14 +130,21 @@ class Cluster:
         except (CancelledError, OSError) as error:
             raise self._gone() from error
         except KilledWorker as error:
-            missing = f"{error.allowed_failures + 1} workers of {self.address} ended while they predicted"
-            raise HostError(missing, "give them more memory, or leave out --dask") from error
+            missing = (
+                f"{error.allowed_failures + 1} workers of the Dask cluster at {self.address} died while "
+                "running a prediction"
+            )
+            raise HostError(missing, "give the workers more memory, or run without --dask") from error
         except ImportError as error:
-            raise HostError(f"a worker of {self.address} says: {error}", _SAME_THERE) from error
+            raise HostError(
+                f"an import failed on a worker of the Dask cluster at {self.address}: {error}", _SAME_THERE
+            ) from error
         return found
 
     def _gone(self) -> HostError:
-        return HostError(f"the scheduler at {self.address} is gone", "start it again")
+        return HostError(
+            f"lost the connection to the Dask scheduler at {self.address}", "restart the scheduler"
+        )
 
 
 class _Call:
@@ -165,7 +174,10 @@ def _answer(asked_by: str, asked: bytes) -> Answer[Any] | HarnessError:
     if identity() != asked_by:
         from distributed import get_worker  # noqa: PLC0415
 
-        missing = f"multicast-harness is {identity()} on {get_worker().address}, and {asked_by} here"
+        missing = (
+            f"version mismatch: the worker at {get_worker().address} has multicast-harness {identity()}, "
+            f"but this host has {asked_by}"
+        )
         raise HostError(missing, _SAME_THERE)
     plan, ask = pickle.loads(asked)  # noqa: S301  any client can already run code on a worker
     return answer(plan, ask)
@@ -176,22 +188,28 @@ def _connected(address: str) -> Client:
         import distributed  # noqa: PLC0415  optional, needed only for a cluster
         from distributed.comm import get_address_host_port  # noqa: PLC0415
     except ImportError as error:
-        raise HostError("--dask needs Dask", "pip install distributed, beside this program") from error
+        raise HostError(
+            "--dask requires Dask, which is not installed",
+            "run pip install distributed in the same environment as mcast",
+        ) from error
     for logger in ("distributed", "distributed.client"):  # relevant errors are reported here
         logging.getLogger(logger).setLevel(logging.CRITICAL)
     try:
         socket.create_connection(get_address_host_port(address), _SCHEDULER_WITHIN_S).close()
         server, version = asyncio.run(asyncio.wait_for(_asked(address), _SCHEDULER_WITHIN_S))
         if server != "Scheduler":
-            raise ValueError(f"there is a {server.lower()}")
+            raise ValueError(f"the server at that address is a {server.lower()}")
         if version != (here := distributed.__version__):
-            missing = f"distributed is {version} on the scheduler at {address}, and {here} here"
+            missing = (
+                f"version mismatch: the scheduler at {address} has distributed {version}, but this host has "
+                f"{here}"
+            )
             raise HostError(missing, f"pip install distributed=={version}")
         return distributed.Client(address, timeout=_SCHEDULER_WITHIN_S, set_as_default=False)
     except (OSError, ValueError) as error:
         why = error.strerror if isinstance(error, OSError) else str(error)
-        missing = f"no Dask scheduler answers at {address!r}{f' ({why})' if why else ''}"
-        cure = "start one with dask scheduler, and give its address: tcp://HOST:8786"
+        missing = f"cannot connect to a Dask scheduler at {address!r}{f' ({why})' if why else ''}"
+        cure = "start a scheduler with dask scheduler, and pass its address as tcp://HOST:8786"
         raise HostError(missing, cure) from error
 
 

@@ -101,7 +101,7 @@ def _lacks(tool: PlanCorosync, version: str) -> str:
     """
     if "without_udpu" not in version.split() or tool.transport is Transport.KNET:
         return ""
-    return f"the installed corosync is built without transport {tool.transport.value}"
+    return f"the installed corosync was built without the {tool.transport.value} transport"
 
 
 COROSYNC = ToolKind(

@@ -38,10 +38,8 @@ def installed_program(tool: PlanTool) -> InstalledProgram:
     """Return the installed counterpart of a tool. Raises HostError if there is none."""
     installed = KINDS[type(tool)].installed
     if installed is None:
-        missing = (
-            f"{tool.program}, which {tool.name} runs (tool: system), is no program that can be installed"
-        )
-        raise HostError(missing, "write tool: native")
+        missing = f"{tool.name} has tool: system, but {tool.program} is only available as a built-in tool"
+        raise HostError(missing, "set tool: native")
     return installed
 
 

@@ -77,7 +77,9 @@ def bind(name: str) -> socket.socket:
         sock.close()
         if error.errno != errno.EADDRINUSE:
             raise
-        message = f'there is a lab "{name}" already: give another --name, or end that one with mcast down'
+        message = (
+            f'a lab named "{name}" already exists; choose another --name, or stop that lab with mcast down'
+        )
         raise NameTakenError(message) from error
     return sock
 
@@ -123,10 +125,10 @@ def connect(name: str, limit_s: float) -> socket.socket:
         sock.connect(_address(name))
     except OSError as error:
         sock.close()
-        raise NoLabError(f'the lab "{name}" has ended') from error
+        raise NoLabError(f'the lab "{name}" is no longer running') from error
     if not is_own(sock):
         sock.close()
-        raise NoLabError(f'the lab "{name}" is another user\'s')
+        raise NoLabError(f'the lab "{name}" belongs to another user')
     return sock
 
 

@@ -37,7 +37,7 @@ def capture(port: str, write: Write, count: int | None) -> int:
 
 def capture_for_user(device: str, port: str, count: int | None, *, pcap: bool) -> int:
     """Write a capture to standard output until Ctrl-C, or until the reader closes the pipe."""
-    print(f"listening on {port} of {device}, Ctrl-C ends", file=sys.stderr, flush=True)  # noqa: T201
+    print(f"listening on {port} of {device}; press Ctrl-C to stop", file=sys.stderr, flush=True)  # noqa: T201
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     with suppress(KeyboardInterrupt):
         return capture(port, as_pcap(sys.stdout.buffer) if pcap else as_text, count)

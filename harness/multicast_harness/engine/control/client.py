@@ -49,11 +49,11 @@ def choose(name: str | None) -> str:
         return name
     there = addresses.names()
     if not there:
-        raise NoLabError("no lab is kept; begin one with: mcast up FILE")
+        raise NoLabError("no lab is running; start one with: mcast up FILE")
     if name is not None:
         return meant(name, there, "lab")
     if len(there) > 1:
-        raise NoLabError(f"there are several labs; say which with --lab NAME: {listed(there)}")
+        raise NoLabError(f"several labs are running; select one with --lab NAME: {listed(there)}")
     return there[0]
 
 
@@ -73,11 +73,13 @@ def ask(lab: str, do: str, **details: object) -> Answer:
             ):  # a lab with a separate kernel reports a PID from that kernel
                 found[0]["process"] = addresses.credentials(sock)[0] or found[0]["process"]
         except TimeoutError:
-            raise LabError(f'the lab "{lab}" does not answer; mcast down --lab {lab} ends it') from None
+            raise LabError(
+                f'the lab "{lab}" is not responding; stop it with: mcast down --lab {lab}'
+            ) from None
         except OSError:
             found = None
     if found is None:
-        raise NoLabError(f'the lab "{lab}" has ended')
+        raise NoLabError(f'the lab "{lab}" is no longer running')
     said, descriptors = found
     if "error" in said:
         raise RefusedError(str(said["error"]), int(said["exit_code"]))
@@ -91,9 +93,7 @@ def enter(lab: str, node: str) -> tuple[str, dict[str, int]]:
 
 
 def look(lab: str, place: str) -> tuple[str, str, dict[str, int]]:
-    """Resolve ``n1``, ``n1:eth1`` or ``sw1:p3`` to a device, an interface and the namespaces to
-    capture in.
-    """
+    """Resolve a capture point, such as ``n1`` or ``sw1:p3``, to its device, interface and namespaces."""
     answer = ask(lab, "look", place=place)
     return answer.said["device"], answer.said["port"], answer.namespaces
 
@@ -107,7 +107,10 @@ def end(lab: str) -> None:
         if _hangs_up(sock.fileno()):
             return
         if not process:
-            raise LabError(f'the lab "{lab}" does not end; end it from outside of its nodes')
+            raise LabError(
+                f'the lab "{lab}" did not shut down and cannot be killed from one of its own nodes; run '
+                "mcast down outside the lab"
+            )
         with suppress(ProcessLookupError):
             os.kill(process, signal.SIGKILL)
         _hangs_up(sock.fileno())

@@ -49,7 +49,7 @@ def run(
     picklable. Raises HostError if the kernel denies access.
     """
     if KERNEL in namespaces:
-        from multicast_harness.engine.control import remote_exec  # noqa: PLC0415  most labs have this machine's kernel
+        from multicast_harness.engine.control import remote_exec  # noqa: PLC0415  most labs use the host's kernel
 
         return remote_exec.run(namespaces[KERNEL], act)
     try:
@@ -81,7 +81,7 @@ def _execute(argv: tuple[str, ...], environment: dict[str, str]) -> int:
     for number in (signal.SIGPIPE, signal.SIGXFSZ):  # Python ignores these, but programs expect the default
         signal.signal(number, signal.SIG_DFL)
     try:
-        os.execvpe(argv[0], argv, environment)  # noqa: S606  what the user wants to run
+        os.execvpe(argv[0], argv, environment)  # noqa: S606  the user's own command
     except FileNotFoundError:
         print(f"mcast: {argv[0]}: not found", file=sys.stderr)  # noqa: T201
         return NOT_FOUND
@@ -115,7 +115,7 @@ def _be_child(namespaces: Mapping[str, int], act: Callable[[], int], mask: Itera
         sys.stdout.flush()
     except OSError as error:
         print(_refused(error), file=sys.stderr)  # noqa: T201
-    except BaseException:  # noqa: BLE001  nothing may return into the parent's code
+    except BaseException:  # noqa: BLE001  the child must not return to the parent's code
         traceback.print_exc()
     finally:
         with suppress(BaseException):
@@ -174,4 +174,6 @@ def _terminal_kept() -> Iterator[None]:
 
 
 def _refused(error: OSError) -> HostError:
-    return HostError(f"this kernel does not let you into the lab: {error.strerror}", "mcast doctor says why")
+    return HostError(
+        f"cannot enter the lab's namespaces: {error.strerror}", "run mcast doctor to find the cause"
+    )

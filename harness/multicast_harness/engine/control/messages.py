@@ -39,5 +39,5 @@ def read(data: bytes) -> Message:
     """Parse a line as a message. Raises ValueError if it is not a JSON object."""
     message = json.loads(data)
     if not isinstance(message, dict):
-        raise ValueError("no message")
+        raise ValueError("a control message must be a JSON object")
     return message

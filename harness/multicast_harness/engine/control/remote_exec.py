@@ -144,7 +144,7 @@ class _Command:
             case Kind.ENDED:
                 self._status = int(payload)
             case _:
-                raise ValueError(f"{kind.name} is nothing for a command")
+                raise ValueError(f"unexpected {kind.name} frame from the lab")
 
 
 def _folder() -> str:

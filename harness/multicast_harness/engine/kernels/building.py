@@ -44,14 +44,14 @@ class Missing:
 def missing(source: Path | None) -> tuple[Missing, ...]:
     """Return the missing requirements for building ``source``, or the distribution's source if None."""
     found = [
-        Missing(what=f"the program {program}", package=package)
+        Missing(what=program, package=package)
         for program, package in _NEEDED.items()
         if shutil.which(program) is None
     ]
     if not _has_headers():
-        found.append(Missing(what="the C library's headers", package="libc6-dev"))
+        found.append(Missing(what="the C library headers", package="libc6-dev"))
     if source is None and newest_source() is None:
-        found.append(Missing(what="the kernel's source", package="linux-source"))
+        found.append(Missing(what="the kernel source", package="linux-source"))
     return tuple(found)
 
 
@@ -85,7 +85,7 @@ def build(source: Path | None, jobs: int, tell: Tell) -> Kernel:
     if lacking := missing(source):
         what = ", ".join(one.what for one in lacking)
         packages = " ".join(one.package for one in lacking)
-        raise HostError(f"a kernel cannot be built without {what}", f"apt install {packages}")
+        raise HostError(f"cannot build a kernel without {what}", f"apt install {packages}")
     wanted = source or newest_source()
     assert wanted is not None
     kept = cache.folder()
@@ -104,7 +104,9 @@ def build(source: Path | None, jobs: int, tell: Tell) -> Kernel:
         tell("configuring")
         _run((*make, f"KCONFIG_ALLCONFIG={options}", "allnoconfig"))
         if lost := _lost(options, output / ".config", tree):
-            raise LabError(f"this source cannot be built as labs need it; it lacks {', '.join(lost)}")
+            raise LabError(
+                f"this kernel source cannot be configured with options that labs require: {', '.join(lost)}"
+            )
         _run((*make, f"-j{jobs}", "linux"), tell)
         release = (output / "include/config/kernel.release").read_text(encoding="ascii").strip()
         return _keep(release, output, kept)
@@ -155,9 +157,9 @@ def _run(command: tuple[str, ...], tell: Tell | None = None) -> None:
             said = [*said[1 - _LAST_LINES :], line.rstrip()]
             if tell is not None and (compiled := _COMPILED.match(line)) is not None:
                 done += 1
-                tell(f"compiling: {done} files, now {compiled[1]}")
+                tell(f"compiling file {done}: {compiled[1]}")
     if process.returncode:
-        raise LabError(f"{command[0]} ended with {process.returncode}:\n" + "\n".join(said))
+        raise LabError(f"{command[0]} exited with status {process.returncode}:\n" + "\n".join(said))
 
 
 def _keep(release: str, output: Path, kept: Path) -> Kernel:

@@ -50,15 +50,15 @@ def release(kernel: Path) -> str:
     """Return the release that a kernel reports. Raises HostError if the file is not a runnable kernel."""
     try:
         told = subprocess.run((kernel, "--version"), capture_output=True, text=True, check=False, timeout=10)  # noqa: S603
-        why = told.stderr.strip() or f"it exits with {told.returncode}"
+        why = told.stderr.strip() or f"it exited with status {told.returncode}"
     except OSError as error:
         why = str(error.strerror)
     except subprocess.TimeoutExpired:
-        why = "it does not say its version"
+        why = "it timed out when run with --version"
     else:
         if told.returncode == 0:
             return told.stdout.strip()
-    raise HostError(f"{kernel} is no kernel in user mode that runs here: {why}", f"run {BUILD}")
+    raise HostError(f"{kernel} is not a User Mode Linux kernel that runs on this host: {why}", f"run {BUILD}")
 
 
 def find(wanted: str = "") -> Path:
@@ -74,8 +74,9 @@ def find(wanted: str = "") -> Path:
             return kernel.path
     if not found:
         require_supported_host()
-        raise HostError("there is no kernel for virtual time", f"run {BUILD}")
+        raise HostError("no kernel has been built for virtual time", f"run {BUILD}")
     there = ", ".join(kernel.release for kernel in found)
     raise HostError(
-        f"there is no kernel {wanted}, only {there}", f"run {BUILD} --source linux-{wanted}.tar.xz"
+        f"kernel {wanted} has not been built; available kernels: {there}",
+        f"run {BUILD} --source linux-{wanted}.tar.xz",
     )

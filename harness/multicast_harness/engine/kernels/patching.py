@@ -34,8 +34,11 @@ def change(tree: Path, changes: Iterable[Change]) -> None:
         try:
             text, found = re.subn(one.old, one.new, path.read_text(encoding="utf-8"), flags=re.MULTILINE)
         except OSError as error:
-            raise LabError(f"this is no source of Linux: {error}") from error
+            raise LabError(f"not a Linux source tree: {error}") from error
         if (found > 1 and not one.everywhere) or not (found or one.only_some):
-            raise LabError(f"this source cannot be used: {one.file} differs from Linux 6.1 to 7.3")
+            raise LabError(
+                f"cannot patch this kernel source: {one.file} differs from the supported versions, Linux "
+                "6.1 to 7.3"
+            )
         path.unlink()  # it may be a link into the user's source tree
         path.write_text(text, encoding="utf-8")

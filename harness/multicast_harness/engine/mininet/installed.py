@@ -29,11 +29,13 @@ def interpreter() -> str:
     """
     for program, package in PROGRAMS.items():
         if find(program) is None:
-            raise HostError(f"{program} is not installed, which Mininet needs", f"apt-get install {package}")
+            raise HostError(
+                f"Mininet requires {program}, which is not installed", f"apt-get install {package}"
+            )
     if find_spec("mininet") is not None:
         return sys.executable
     folder, python = _OF_DEBIAN
     if folder.is_dir():
         return python
-    cure = f"{_PACKAGE}, or pip install mininet beside this program"
-    raise HostError("Python's package mininet is not installed", cure)
+    cure = f"{_PACKAGE}, or pip install mininet in the same environment as mcast"
+    raise HostError("the Python package mininet is not installed", cure)

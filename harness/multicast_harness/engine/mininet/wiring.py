@@ -36,7 +36,7 @@ _APART = (
 _MAKER = Path(__file__).with_name("builder.py")
 _READY, _GOES_ON = b".", b"+"  # must match the helper script
 _LONGEST = 4096
-_CURE = "mcast doctor says what is missing; --backend netns needs no Mininet"
+_CURE = "run mcast doctor to find out what is missing, or use --backend netns, which does not need Mininet"
 
 
 class MininetWiring(HeldFabric):
@@ -101,15 +101,17 @@ class MininetWiring(HeldFabric):
             try:
                 said, fds, _, _ = socket.recv_fds(maker, _LONGEST, 1, socket.MSG_CMSG_CLOEXEC)
             except TimeoutError as error:
-                raise LabError(f"waited {LIMIT_S:g} s for Mininet, which had made {count} nodes") from error
+                raise LabError(
+                    f"timed out after {LIMIT_S:g} s waiting for Mininet, which had created {count} nodes"
+                ) from error
             if fds:
                 count += 1
                 yield said.decode(), fds[0]
             elif said == _READY:
                 return
             elif said != _GOES_ON:
-                what = said.decode(errors="replace") or "it ended; the lab's log has its last words"
-                raise HostRefusedError(f"Mininet made no network: {what}", _CURE)
+                what = said.decode(errors="replace") or "its process exited; see the lab's log for its output"
+                raise HostRefusedError(f"Mininet failed to create the network: {what}", _CURE)
 
     def _network(self) -> str:
         """Return the network description as JSON. Interfaces in a shared namespace belong to its node."""

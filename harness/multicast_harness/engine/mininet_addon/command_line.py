@@ -15,7 +15,7 @@ from multicast_harness.plan.types.model import Plan
 
 def plan_of(**written: object) -> Plan:
     """Return the plan for the given scenario keys. Exit with the error messages if they are invalid."""
-    scenario = {"scenario": "a network of Mininet", "source": "mn", "traffic": {}, "expect": [], **written}
+    scenario = {"scenario": "a Mininet network", "source": "mn", "traffic": {}, "expect": [], **written}
     with TemporaryDirectory() as folder:
         path = Path(folder) / "mininet.scenario.yaml"
         path.write_text(yaml.safe_dump(scenario), encoding="utf-8")

@@ -63,7 +63,7 @@ class Adopted(HeldFabric):
         master = INTERFACE_INDEX if bridge else 0
         ports = (messages.set_link(index, up=True, master=master) for index in self._indexes.values())
         with NetlinkSocket() as netlink:
-            netlink.request((*bridge, *ports), f"bridge of {switch.name}")
+            netlink.request((*bridge, *ports), f"create the bridge of {switch.name}")
 
     def port_index(self, switch: str, port: str) -> int:
         """Return the interface index of a port. Raises KeyError if the port does not exist."""

@@ -25,10 +25,10 @@ _REPORTS_AGAIN_WITHIN = "igmpv?_unsolicited_report_interval"
 
 def mcast(net: Any) -> None:
     """Test multicast between all hosts, and print how long each host received each of the others."""
-    from mininet.log import output  # noqa: PLC0415  the hosts have no need of Mininet
+    from mininet.log import output  # noqa: PLC0415  the test hosts do not need Mininet
 
     speed = max(getattr(switch, "speed", 1) for switch in net.switches)
-    here = "" if speed == 1 else f", which take {LENGTH_S / speed:g} s here"
+    here = "" if speed == 1 else f" ({LENGTH_S / speed:g} s in real time)"
     output(f"*** Multicast: all hosts send to {GROUP} for {LENGTH_S:g} s{here}\n")
     program = [sys.executable, str(Path(__file__)), str(speed)]
     hosts = {host: host.popen([*program, host.IP()], stdin=subprocess.PIPE, text=True) for host in net.hosts}
@@ -51,15 +51,16 @@ def table(heard: Mapping[str, Mapping[str, float]], names: Mapping[str, str], sp
             if sender != receiver:
                 groups.setdefault(_until(of.get(sender), speed), []).append(names[sender])
         said = ", ".join(f"{' '.join(who)} {until}" for until, who in groups.items())
-        lines.append(f"{names[receiver]} heard {said}")
+        lines.append(f"{names[receiver]}: {said}")
     return lines
 
 
 def _until(last_s: float | None, speed: float) -> str:
     if last_s is None:
-        return "never"
+        return "never received"
     at_s = last_s * speed
-    return "to the end" if at_s >= LENGTH_S - END_S else f"until about {round(at_s, -1):.0f} s"
+    until = "the end" if at_s >= LENGTH_S - END_S else f"about {round(at_s, -1):.0f} s"
+    return f"received until {until}"
 
 
 def take_part(speed: float, own: str) -> dict[str, float]:

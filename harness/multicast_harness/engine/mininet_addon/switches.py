@@ -102,7 +102,7 @@ class SnoopingSwitch(Switch):  # type: ignore[misc]  # Mininet is untyped
     def dpctl(self, *words: str) -> str:
         """Implement ``dpctl log``, which returns the switch's table changes since it was started."""
         if words != ("log",):
-            return "dpctl log: what the switches have learned and forgotten\n"
+            return "usage: dpctl log (show the changes to the switches' snooping tables)\n"
         self._log.seek(0)
         return self._log.read()
 

@@ -24,7 +24,9 @@ def build(name: str, *values: Value, **named: Value) -> Topo:
     file = shipped.folder("topologies") / f"{name}{SUFFIX}"
     parameters = yaml.safe_load(file.read_text(encoding="utf-8"))["parameters"]
     if len(values) > len(parameters):
-        sys.exit(f"{name} has {len(parameters)} parameters: {', '.join(parameters)}")
+        sys.exit(
+            f"too many arguments: topology {name} takes {len(parameters)} parameters: {', '.join(parameters)}"
+        )
     plan = plan_of(topology={"use": name, **dict(zip(parameters, values, strict=False)), **named})
     topo = Topo()
     for switch in plan.switches:

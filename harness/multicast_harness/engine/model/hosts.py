@@ -203,7 +203,7 @@ class Host:
         """Set the source filter of a numbered socket for a group. None leaves the group."""
         machine = self._machine(Dialect.of(group))
         if machine is None:
-            msg = f"{self.name} is a router: it joins nothing"
+            msg = f"{self.name} is a router and cannot join a group"
             raise ValueError(msg)
         together = self._wants.change(group, socket, wanted)
         self._carry_out(machine, machine.join(group, self._agenda.now, together))
@@ -226,7 +226,7 @@ class Host:
 
     @property
     def is_genuine(self) -> bool:
-        """Whether the host models the Linux stack instead of an emulated one."""
+        """Whether the host models the native Linux stack rather than an emulated stack."""
         return self._is_genuine
 
     # --- frames -------------------------------------------------------------------------------------------

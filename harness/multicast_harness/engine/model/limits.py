@@ -24,7 +24,7 @@ def _firewalls(plan: Plan) -> Iterator[str]:
 
     for commands, name in carriers.items():
         for problem in problems(commands):
-            yield f"{name}: the model {problem}; run it in a lab: --backend netns"
+            yield f"{name}: the model {problem}; run the scenario in a lab with --backend netns"
 
 
 def _chance_below_vxlans(plan: Plan) -> Iterator[str]:
@@ -41,6 +41,6 @@ def _chance_below_vxlans(plan: Plan) -> Iterator[str]:
     }
     for end in ends:
         yield (
-            f"{end.device}: its cable at {end.port} loses or holds some packets, and the model does not "
-            "follow the frames of a VXLAN that are in them; run it in a lab: --backend netns"
+            f"{end.device}: the link at {end.port} randomly drops or queues packets, which the model cannot "
+            "simulate in a VXLAN underlay; run the scenario in a lab with --backend netns"
         )

@@ -83,7 +83,7 @@ class _Part:
         except OSError as error:
             self._moments.now()
             at_s = self._moments.recorded_s
-            self._account(Say(text=f"Can't open its sockets: {error.strerror}", error=True), at_s)
+            self._account(Say(text=f"Can't open sockets: {error.strerror}", error=True), at_s)
             self._account(Ended(status=_FAILED), at_s)
 
     def start(self) -> None:

@@ -213,7 +213,9 @@ class World:
         self._agenda.run_until(joined_s + longest_response_s(self._plan))
         for host, stream in doubtful:
             if self._is_unknown(host, stream):
-                text = f"{places[host.name][0]} has not learned that {host.name} is in {stream.group}"
+                text = (
+                    f"{places[host.name][0]} has not learned that {host.name} is a member of {stream.group}"
+                )
                 self._emit(Remark(at_s=0.0, text=text))
 
     def _is_unknown(self, host: PlanHost, stream: PlanStream) -> bool:

@@ -38,7 +38,7 @@ class UnknownBackendError(HarnessError):
     """Raised when no backend has the requested name."""
 
     def __init__(self, name: str) -> None:
-        super().__init__(f"there is no backend {name!r}; there are: {', '.join(names())}")
+        super().__init__(f"unknown backend {name!r}; available backends: {', '.join(names())}")
 
 
 def names() -> tuple[str, ...]:

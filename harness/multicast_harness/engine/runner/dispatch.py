@@ -89,7 +89,7 @@ def observe(plan: Plan, backend: str) -> tuple[Record, ...]:
         outcome = pool.wait(plan.name)
     _raise_error(outcome)
     if outcome.folder is None:
-        raise LabError(f"the run of {plan.name} left no folder")
+        raise LabError(f"the run of {plan.name} did not produce a run folder")
     return tuple(read(outcome.folder))
 
 

@@ -73,7 +73,7 @@ def check_folder(path: Path) -> None:
     """Raise ScenarioError if ``path`` is not a run folder."""
     for name in (PLAN, RECORDS):
         if not (path / name).exists():
-            message = f"has no {name}: it is not the folder of a run"
+            message = f"not a run folder: {name} is missing"
             raise ScenarioError((Problem(file=path, line=1, column=1, message=message),))
 
 
@@ -119,7 +119,10 @@ def claim(parent: Path, name: str, origin: str = "") -> RunFolder:
                 return RunFolder(path=path, lock=lock, origin=origin)
     except OSError as error:
         raise unwritten(f"the run folder {parent}/{name}", error) from error
-    raise HostError(f"{_ATTEMPTS} other runs have folders named {name}", "use --folder DIR")
+    raise HostError(
+        f"cannot create a run folder: the name {name} is already used by {_ATTEMPTS} other runs",
+        "use --folder DIR",
+    )
 
 
 def _replace(path: Path, origin: str) -> int | None:

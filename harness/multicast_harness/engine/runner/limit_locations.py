@@ -26,7 +26,7 @@ def refuse(plan: Plan, backend: Backend) -> None:
 
 
 def problem(plan: Plan, refusal: str) -> Problem:
-    """Convert a refusal to a problem at the relevant setting, or else at the start of the file."""
+    """Locate a backend's error message at the relevant setting, or else at the start of the file."""
     tree = source.read(plan.file)
     written = (_at(tree, "variants", plan.variant), tree)
     places = [_at(part, "speed") for part in written]

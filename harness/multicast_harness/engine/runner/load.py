@@ -91,7 +91,7 @@ def cores() -> int:
 
 
 def places() -> int:
-    """Return how many small labs may run at once on this machine."""
+    """Return how many small labs may run at once on this host."""
     return (LABS_PER_CORE_AHEAD if may_go_first() else LABS_PER_CORE) * cores()
 
 

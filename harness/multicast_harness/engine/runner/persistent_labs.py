@@ -129,7 +129,7 @@ def _wait_until_held(worker: Worker, plan: Plan, listen: Listen, log: int) -> No
         try:
             poll.poll(_LOOKS_EVERY_S * 1000)
             if time.monotonic() > end_s:
-                error = error or LabError(f"the lab was not built within {GRACE_S:.0f} s")
+                error = error or LabError(f"timed out after {GRACE_S:.0f} s while building the lab")
                 worker.kill()
         except KeyboardInterrupt:
             interrupted = True
@@ -143,7 +143,7 @@ def _wait_until_held(worker: Worker, plan: Plan, listen: Listen, log: int) -> No
                 error = error or event.outcome.error
         if has_ended:
             break
-    broken = _reap(worker, log, " while it was built")
+    broken = _reap(worker, log, " while building the lab")
     if interrupted:
         raise KeyboardInterrupt
     raise error or broken
@@ -153,4 +153,4 @@ def _reap(worker: Worker, log: int, when: str) -> LabError:
     """Reap a lab process, and return the error to raise if it ended without reporting a reason."""
     how = worker.reap()
     said = os.pread(log, 1 << 16, 0).decode(errors="replace").strip()
-    return LabError(f"the lab's process ended{when}: {how}\n{said}".strip())
+    return LabError(f"the lab process {how}{when}\n{said}".strip())

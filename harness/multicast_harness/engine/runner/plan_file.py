@@ -67,14 +67,14 @@ def load(path: Path) -> Plan:
             data.pop(_ORIGIN, None)
         plan = _decode(data)
     except (OSError, ValueError, KeyError, TypeError) as error:
-        problem = Problem(file=path, line=1, column=1, message=f"is not the plan of a run: {error}")
+        problem = Problem(file=path, line=1, column=1, message=f"not a valid plan file: {error}")
         raise ScenarioError((problem,)) from error
     if not isinstance(plan, Plan):
-        raise ScenarioError((Problem(file=path, line=1, column=1, message="is not the plan of a run"),))
+        raise ScenarioError((Problem(file=path, line=1, column=1, message="not a valid plan file"),))
     return plan
 
 
-def _encode(value: Any) -> Any:  # noqa: PLR0911  one a kind of value
+def _encode(value: Any) -> Any:  # noqa: PLR0911  one return per type
     match value:
         case Enum():
             return {"is": type(value).__name__, "value": value.value}
@@ -94,7 +94,7 @@ def _encode(value: Any) -> Any:  # noqa: PLR0911  one a kind of value
             encoded = {key: _encode(item) for key, item in to_keys(value).items()}
             return {"is": type(value).__name__, **encoded}
         case _:
-            raise TypeError(f"a plan cannot hold a {type(value).__name__}")
+            raise TypeError(f"cannot serialise a value of type {type(value).__name__} in a plan")
 
 
 def _decode(value: Any) -> Any:

@@ -28,7 +28,7 @@ from multicast_harness.net.sockets.termination_signals import signals_held
 GRACE_S = 60.0
 """Time allowed for building and tearing down a lab, in addition to the scenario's duration."""
 GRACE_A_HOST_S = 0.1
-"""Additional time allowed per host (measured at 2 ms on an idle machine)."""
+"""Additional time allowed per host (measured at 2 ms on an idle host)."""
 JUDGING_S = 600.0
 """Time allowed for evaluation and comparison, which can be many times slower on a busy host."""
 TEAR_DOWN_LIMIT_S = 15.0
@@ -94,7 +94,7 @@ class Pool:
     def __exit__(self, *exception: object) -> None:
         self.close()
 
-    # --- what callers want --------------------------------------------------------------------------------
+    # --- public interface ---------------------------------------------------------------------------------
 
     def submit(self, key: str, request: RunRequest, *, alone: bool = False) -> None:
         """Queue a run under a new key and start as many runs as capacity allows.
@@ -158,7 +158,7 @@ class Pool:
         self, key: str, request: RunRequest, *, alone: bool, spoilt: tuple[Outcome, ...] = ()
     ) -> None:
         computes = _computes(request.backend)
-        if computes and not (request.hold or request.hold_failed):  # kept labs use the file's speed
+        if computes and not (request.hold or request.hold_failed):  # persistent labs use the file's speed
             request = replace(request, plan=replace(request.plan, speed=1.0))
         plan = request.plan
         weight = load.places() // load.cores() if computes else load.weight(plan, request.backend)
@@ -285,7 +285,10 @@ class Pool:
         running.worker.leave()
         node = running.job.request.plan.nodes[0].name
         which = f"--lab {event.lab}"
-        kept = f"the lab goes on: mcast shell {which} {node} enters it, mcast down {which} ends it"
+        kept = (
+            f"the lab is still running; enter it with mcast shell {which} {node}, and stop it with mcast "
+            f"down {which}"
+        )
         outcome = event.outcome
         self._finish(running.job, replace(outcome, remarks=(*outcome.remarks, kept)))
 
@@ -329,7 +332,7 @@ class Pool:
         if now_s - since_s > limit_s and not held:
             self._interrupt(
                 running,
-                f"the lab did not end within {limit_s:.0f} s; it was last in phase {running.phase!r}",
+                f"the lab timed out after {limit_s:.0f} s in phase {running.phase!r}",
             )
 
     def _interrupt(self, running: _Running, reason: str) -> None:
@@ -380,11 +383,14 @@ def _lost(running: _Running, ending: str) -> Outcome:
         tail = running.folder.log.read_text(encoding="utf-8", errors="replace").splitlines()[-_LOG_LINES:]
     except OSError:
         tail = []
-    where = f"in phase {running.phase!r} without a result: {ending}; see {running.folder.log}"
+    message = (
+        f"the lab process {ending} in phase {running.phase!r} without producing a result; see "
+        f"{running.folder.log}"
+    )
     return Outcome(
         plan=request.plan,
         backend=request.backend,
         folder=running.folder.path,
         real_s=time.monotonic() - running.began_s,
-        error=LabError("\n".join((f"the lab's process ended {where}", *tail))),
+        error=LabError("\n".join((message, *tail))),
     )

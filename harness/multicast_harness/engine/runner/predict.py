@@ -41,7 +41,7 @@ def predict(plan: Plan, *, backend: str = MODEL, listen: Listen = ignore, key: s
     began_s = time.monotonic()
     chosen = create(backend)
     if not chosen.virtual:
-        raise ValueError(f"{backend} runs in real time: it predicts nothing")
+        raise ValueError(f"backend {backend} builds a lab and cannot be used for predictions")
     try:
         refuse(plan, chosen)
     except HarnessError as error:

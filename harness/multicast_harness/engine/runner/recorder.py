@@ -100,7 +100,7 @@ class Watch:
             self._backend.run(self._plan, options, self.emit)
             self.end("complete")
         except KeyboardInterrupt:
-            self.end("interrupted", "the user interrupted")
+            self.end("interrupted", "stopped by the user")
         except HarnessError as error:
             with suppress(HostError):  # the original error may be a full disk
                 self.end("broken", str(error))
@@ -193,8 +193,8 @@ def impairments(records: Iterable[Impaired], speed: float) -> str:
             dropped[record.what] += record.count
     words = [f"dropped {count} frames ({what})" for what, count in sorted(dropped.items())]
     if late_s:
-        words.append(f"was late by {taken(late_s)}")
-    return f"this machine {' and '.join(words)}" if words else ""
+        words.append(f"had scheduling delays of up to {taken(late_s)}")
+    return f"this host {' and '.join(words)}" if words else ""
 
 
 def _kernel(backend: Backend) -> str:

@@ -38,7 +38,10 @@ def compare_by_draws(
     for seed in range(plan.seed + 1, plan.seed + 1 + DRAWS):
         again = against(predict(replace(plan, seed=seed), backend=name).records)
         if again.agreement is Agreement.ALIKE:
-            note = f"which host answers first is chance: with seed {seed}, {name} does the same"
+            note = (
+                f"the order in which hosts answer queries is random; with seed {seed}, {name} gives the "
+                "same result"
+            )
             return replace(again, chance=(*again.chance, note))
     return first
 

@@ -60,15 +60,19 @@ def is_final(request: RunRequest, outcome: Outcome) -> bool:
 def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
     """Return the remark that tells the reader of a report that the run was retried, and why."""
     first = spoilt[0]
-    why = spoilt_by(first) or "this machine disturbed it"
-    seen = f" (first run: {first.folder})" if first.folder else ""
+    why = spoilt_by(first) or "this host may have been overloaded"
+    seen = f" (see {first.folder})" if first.folder else ""
     if last.backend == VIRTUAL:
-        return f"run again in virtual time, because in the first run {why}{seen}"
-    broken = "".join(f"; in virtual time it broke: {one.error}" for one in spoilt if one.backend == VIRTUAL)
+        return f"retried in virtual time because {why} during the first run{seen}"
+    broken = "".join(
+        f"; a retry in virtual time failed: {one.error}" for one in spoilt if one.backend == VIRTUAL
+    )
     count = len(spoilt) - bool(broken)
     times = "" if count == 1 else f" {count} times"
-    slower = f", at speed {last.plan.speed:g}" if last.plan.speed != first.plan.speed else ""
-    return f"run again alone{times}{slower}, because in the first run {why}{seen}{broken}"
+    slower = f" at speed {last.plan.speed:g}" if last.plan.speed != first.plan.speed else ""
+    return (
+        f"retried{times}{slower} with no other labs running, because {why} during the first run{seen}{broken}"
+    )
 
 
 def spoilt_by(outcome: Outcome) -> str:

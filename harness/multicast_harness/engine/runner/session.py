@@ -37,19 +37,23 @@ _Run = tuple[Outcome, Sequence[Record]]
 
 
 def two(backend: str, compare: str) -> tuple[str, str, bool]:
-    """Return the ``backend``, ``compare`` and ``compare_leads`` fields of a request that compares two
-    backends.
+    """Return the ``backend``, ``compare`` and ``compare_leads`` fields for a comparison request.
 
     ``backend`` is the primary backend. Raises ValueError, with a message for the user, if the two cannot be
     compared.
     """
     if backend == compare:
-        raise ValueError(f"{compare} is compared with another backend, and {backend} is the one that runs")
+        raise ValueError(
+            f"cannot compare backend {backend} with itself; choose a different backend to compare with"
+        )
     if create(compare).virtual:
         return backend, compare, False
     if create(backend).virtual:
         return compare, backend, True
-    raise ValueError(f"{backend} and {compare} both build labs; one of the two is {MODEL}")
+    raise ValueError(
+        f"cannot compare {backend} with {compare} because both build labs; one of the two backends must be "
+        f"{MODEL}"
+    )
 
 
 def preload(request: RunRequest) -> None:
@@ -111,7 +115,7 @@ def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) 
     other, others = _run_plan(replace(request, backend=request.compare, captures=(), compare=""), ignore, "")
     comparison = None
     if other.status is not None:
-        from multicast_harness.engine.runner.reseeding import compare_by_draws  # noqa: PLC0415  most runs are compared with nothing
+        from multicast_harness.engine.runner.reseeding import compare_by_draws  # noqa: PLC0415  only needed for comparisons
 
         leads = request.compare_leads
         comparison = compare_by_draws(request.plan, records, others, request.compare, model_leads=leads)

@@ -89,6 +89,6 @@ def judged(plan: Plan, folder: Path) -> Finished:
 def _unfinished(records: tuple[Record, ...]) -> Iterator[str]:
     last = records[-1] if records else None
     if not isinstance(last, Ended):
-        yield "the run was killed; it is judged up to its last record"
+        yield "the run was killed, so it was evaluated only up to its last record"
     elif last.status != _COMPLETE:
-        yield f"the run was {last.status} at {seconds(last.at_s)}: {last.detail}"
+        yield f"the run ended early at {seconds(last.at_s)} with status {last.status}: {last.detail}"

@@ -37,7 +37,7 @@ from multicast_harness.net.sockets.system_calls import P_PIDFD, end_with_parent,
 from multicast_harness.net.sockets.termination_signals import ENDING, signals_held
 from multicast_harness.plan.types.model import Plan
 
-NEEDED = "Linux 5.4 or newer, and in a container a seccomp filter that knows pidfd_open"
+NEEDED = "use Linux 5.4 or newer; in a container, also use a seccomp profile that allows pidfd_open"
 _HEADER = struct.Struct("!I")
 _CRASHED = 70
 """EX_SOFTWARE from sysexits.h: the child hit an internal error. The traceback is in the lab's log."""
@@ -82,7 +82,9 @@ def check_host() -> None:
         finally:
             os.close(own)
     except OSError as error:
-        raise HostError(f"labs cannot be watched here (pidfd_open): {error.strerror}", NEEDED) from error
+        raise HostError(
+            f"cannot monitor lab processes on this host (pidfd_open): {error.strerror}", NEEDED
+        ) from error
 
 
 Lab = Callable[[Listen], None]
@@ -162,7 +164,10 @@ class Worker:
         os.close(self.pidfd)
 
     def reap(self) -> str:
-        """Reap the child, kill the rest of its process group, and return a description of how it ended."""
+        """Reap the child, kill the rest of its process group, and describe how it ended.
+
+        The result is a phrase such as "exited with status 1".
+        """
         os.waitid(P_PIDFD, self.pidfd, os.WEXITED | os.WNOWAIT)
         with suppress(ProcessLookupError, PermissionError):
             # The child is still a zombie, so its process group ID cannot have been reused yet.
@@ -172,8 +177,8 @@ class Worker:
         os.close(self.pipe)
         os.close(self.pidfd)
         if os.WIFSIGNALED(status):
-            return f"it was ended by {signal.Signals(os.WTERMSIG(status)).name}"
-        return f"it exited with {os.WEXITSTATUS(status)}"
+            return f"was killed by {signal.Signals(os.WTERMSIG(status)).name}"
+        return f"exited with status {os.WEXITSTATUS(status)}"
 
     def _read(self) -> bytes:
         try:

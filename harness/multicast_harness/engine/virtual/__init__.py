@@ -27,7 +27,7 @@ class VirtualBackend:
     """Runs a plan in a kernel built by ``mcast kernel build``: the named kernel, or by default the newest."""
 
     virtual = False
-    """False because, like other labs, it writes captures to the output folder."""
+    """Not a pure simulation: like other lab backends, this one writes captures to the run folder."""
     computes = True
     """A run occupies one core for as long as it needs, so no wall-clock deadline applies to it."""
 
@@ -78,7 +78,10 @@ class VirtualBackend:
         if not options.hold:
             return
         if keep is None:
-            raise HostError("this lab cannot be held: its file has changed meanwhile", "run it again")
+            raise HostError(
+                "cannot keep the lab running because its scenario file has changed since the run started",
+                "run the scenario again",
+            )
         if keep.wanted():
             from multicast_harness.engine.virtual.persistent_labs import bearable, hold  # noqa: PLC0415  rarely needed
 

@@ -78,7 +78,7 @@ def serve(machine: Path) -> None:
                 os._exit(0)
         setns(own, CLONE_NEWPID)
         if killer := _wait(running, Job.of(machine, number + 1)):
-            job.end(LabError(f"the lab was ended by signal {killer}; it may have needed more memory"))
+            job.end(LabError(f"the lab was killed by signal {killer}; it may have run out of memory"))
 
 
 def _wait(running: int, following: Job) -> int:

@@ -45,7 +45,7 @@ _IN_VIRTUAL_TIME = (
     "initcall_blacklist=dp_init",
 )
 _LAST_LINES = 20
-_MAKE_ROOM = "make room, or set TMPDIR to another folder"
+_MAKE_ROOM = "free some disk space, or set TMPDIR to another folder"
 
 
 class Machine:
@@ -117,14 +117,14 @@ class Machine:
             job = Job.next_in(self._folder)
             job.write(plan, replace(options, folder=options.folder.absolute()))
         except OSError as full:
-            raise HostError(f"{self._folder} cannot be written: {full.strerror}", _MAKE_ROOM) from full
+            raise HostError(f"cannot write to {self._folder}: {full.strerror}", _MAKE_ROOM) from full
         reader = Reader(job.records)
         ended, error = job.ended()
         while not ended:
             for record in reader.new():
                 emit(record)
             if not self.is_alive():
-                raise LabError(f"the kernel in user mode has ended:\n{self.last_words()}")
+                raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{self.last_words()}")
             time.sleep(_LOOK_EVERY_S)
             ended, error = job.ended()
         for record in reader.new():
@@ -195,6 +195,7 @@ def command(kernel: Path, folder: Path, line: int | None = None) -> tuple[str, .
     for word in words:
         if any(character.isspace() for character in word):
             raise HostError(
-                f"a kernel in user mode cannot be given {word!r}: it has a blank", "use another folder"
+                f"cannot pass {word!r} to a User Mode Linux kernel because it contains whitespace",
+                "use a folder whose path contains no whitespace",
             )
     return (str(kernel), *words)

@@ -77,7 +77,7 @@ class Job:
 
 def mistake() -> LabError:
     """Return a LabError for the unexpected exception that is currently being handled."""
-    return LabError(f"the lab ended by a mistake of the harness:\n{traceback.format_exc()}")
+    return LabError(f"the lab failed with an internal error:\n{traceback.format_exc()}")
 
 
 def _write(file: Path, what: object) -> None:

@@ -32,8 +32,8 @@ def place(places: Iterable[str]) -> str:
         else:
             return folder
     raise HostError(
-        f"there is no folder for the memory of a kernel in user mode: {', '.join(refused)}",
-        f"set TMPDIR to a folder with {MEMORY_MB} MB from which programs may run",
+        f"no suitable folder for the memory file of the User Mode Linux kernel: {', '.join(refused)}",
+        f"set TMPDIR to a folder that has {MEMORY_MB} MB free and is not mounted noexec",
     )
 
 
@@ -41,10 +41,10 @@ def _refusal(folder: str) -> str:
     try:
         found = os.statvfs(folder)
     except OSError as error:
-        return f"cannot be used ({error.strerror})"
+        return f"is not accessible ({error.strerror})"
     if not os.access(folder, os.W_OK | os.X_OK):
-        return "cannot be written"
+        return "is not writable"
     if found.f_flag & os.ST_NOEXEC:
         return "is mounted noexec"
     free_mb = found.f_bavail * found.f_frsize >> 20
-    return f"has only {free_mb} MB left" if free_mb < MEMORY_MB else ""
+    return f"has only {free_mb} MB free" if free_mb < MEMORY_MB else ""

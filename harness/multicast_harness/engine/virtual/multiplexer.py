@@ -170,7 +170,9 @@ class Junction:
         except BlockingIOError:
             pass
         except OSError as error:
-            raise LabError(f"the line to the kernel is broken: {error.strerror}") from error
+            raise LabError(
+                f"cannot write to the serial line between the host and the guest kernel: {error.strerror}"
+            ) from error
 
     def _receive(self) -> None:
         try:
@@ -180,7 +182,7 @@ class Junction:
         except OSError:
             data = b""
         if not data:
-            raise LabError("the line to the kernel has ended")
+            raise LabError("the serial line between the host and the guest kernel was closed")
         if self._opened is not None:
             self._send(0, _Kind.READ, _NUMBER.pack(len(data)))
         self._received += data
@@ -218,4 +220,4 @@ class Junction:
                 if not one.unwritten:
                     self._drop(number)
             case _:
-                raise ValueError(f"{kind.name} is nothing for a connection")
+                raise ValueError(f"unexpected {kind.name} frame on a multiplexed connection")

@@ -36,7 +36,9 @@ def bearable(plan: Plan, keep: Keep) -> Plan:
     """
     while plan.speed > 1 and (told := refusals(plan)):
         if keep.scenario.at_rest:
-            raise HostError(f"no lab can be held at speed {plan.speed:g}: {told[0]}", "give a lower --speed")
+            raise HostError(
+                f"cannot run a persistent lab at speed {plan.speed:g}: {told[0]}", "use a lower --speed"
+            )
         plan = replace(plan, speed=max(1.0, plan.speed / 2))
     return plan
 
@@ -61,9 +63,11 @@ def hold(kernel: Path, plan: Plan, keep: Keep, emit: Emit) -> None:
             except LabError as error:
                 if holder.error is not None:
                     raise holder.error from error
-                raise LabError(f"the kernel in user mode has ended:\n{machine.last_words()}") from error
+                raise LabError(
+                    f"the User Mode Linux kernel exited unexpectedly:\n{machine.last_words()}"
+                ) from error
             if not machine.is_alive():
-                raise LabError(f"the kernel in user mode has ended:\n{machine.last_words()}")
+                raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{machine.last_words()}")
 
 
 class _Holder:

@@ -126,7 +126,7 @@ class _Session:
                 rows, columns = map(int, payload.split())
                 _set_size(self._terminal, (rows, columns))
             case _:
-                raise ValueError(f"{kind.name} is nothing for a program")
+                raise ValueError(f"unexpected {kind.name} frame from the client")
 
     # --- streams ------------------------------------------------------------------------------------------
 

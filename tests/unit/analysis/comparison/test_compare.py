@@ -27,7 +27,7 @@ from multicast_harness.plan.types.model import Subject as Asked
 
 PLAN = plan(3, speed=1.0, duration_s=300.0)
 """Nobody asks, so hosts repeat a join within a second: chance explains little."""
-AGED = "aged out: no report for the membership interval"
+AGED = "aged out: no report within the membership interval"
 
 
 def member(at_s, port="p2", *, present=True, device="sw1", cause="", of=""):
@@ -72,7 +72,7 @@ def test_the_same_records_are_alike():
 
 def test_two_runs_of_one_backend_have_two_names():
     found = compare(PLAN, run(PLAN, traffic(PLAN)), run(PLAN, traffic(PLAN)))
-    assert (found.left, found.right) == ("netns", "netns again")
+    assert (found.left, found.right) == ("netns", "netns (second run)")
 
 
 def test_lines_that_age_a_little_earlier_in_one_run_are_chance():
@@ -103,16 +103,16 @@ def test_a_member_that_one_run_forgets_too_early_is_told_with_both_sides():
         260.0,
         "sw1",
     )
-    assert first.left == f"has p2 as a member of {GROUP} until 260.0 s ({AGED})"
-    assert first.right == f"does not have p2 as a member of {GROUP} since 131.0 s ({AGED})"
+    assert first.left == f"has p2 as a member port for {GROUP} until 260.0 s ({AGED})"
+    assert first.right == f"does not have p2 as a member port for {GROUP} since 131.0 s ({AGED})"
 
 
 def test_what_is_there_at_second_0_in_one_run_only_parts_them():
     found = two(all_members(), all_members(ports=("p1", "p3")))
     assert found.first is not None
     assert (found.first.at_s, found.first.until_s) == (0.0, 300.0)
-    assert found.first.left.endswith("to the end")
-    assert found.first.right == f"does not have p2 as a member of {GROUP}"
+    assert found.first.left.endswith("until the end of the run")
+    assert found.first.right == f"does not have p2 as a member port for {GROUP}"
 
 
 def test_filters_router_ports_queriers_and_modes_are_compared():
@@ -121,8 +121,8 @@ def test_filters_router_ports_queriers_and_modes_are_compared():
         ([member(0.0)], [member(0.0, of="include 10.77.0.1")], "(include 10.77.0.1)"),
         ([line(0.0, "router-port", port="p1")], [], "does not have p1 as a router port"),
         ([line(0.0, "querier", address="10.9.0.1")], [line(0.0, "querier", address="10.9.0.2")], "10.9.0.2"),
-        ([mode], [replace(mode, unregistered="drop")], "snoops and drops unregistered groups"),
-        ([mode], [replace(mode, snooping=False)], "has snooping off"),
+        ([mode], [replace(mode, unregistered="drop")], "has snooping enabled and drops unregistered groups"),
+        ([mode], [replace(mode, snooping=False)], "has snooping disabled"),
     ]
     for left, right, words in pairs:
         found = two(left, right)
@@ -166,7 +166,7 @@ def test_one_datagram_that_is_lost_where_nothing_changes_parts_them():
     (first,) = found.differences
     assert first.subject is DifferenceKind.DELIVERY
     assert (first.at_s, first.until_s, first.hosts) == (100.0, 100.0, ("n1", "n2"))
-    assert first.hop == "the cable sw1:p2 to n2"
+    assert first.hop == "the link from sw1:p2 to n2"
     assert first.left == "delivers 1 of 1 datagram of ring from n1 to n2 until 100.0 s"
     assert first.right == "delivers none"
 
@@ -228,7 +228,11 @@ def test_what_only_one_run_sends_parts_them_at_the_sender():
     found = two(left, records)
     first = found.first
     assert first is not None
-    assert (first.subject, first.hop, first.left) == (DifferenceKind.SENDING, "n1", "does not send them")
+    assert (first.subject, first.hop, first.left) == (
+        DifferenceKind.SENDING,
+        "n1",
+        "does not send these datagrams",
+    )
     assert first.right == "sends 300 more datagrams of ring"
 
 
@@ -254,8 +258,8 @@ def test_a_verdict_that_changes_is_a_parting_also_within_the_tolerance():
     found = two([*change, *traffic(asked)], [*change, *traffic(asked, lossy)], asked)
     (first,) = found.differences
     assert (first.subject, first.at_s, first.hop) == (DifferenceKind.VERDICT, 100.0, "n2")
-    assert first.left.startswith("judges line 19 passed: ")
-    assert first.right.startswith("failed: ")
+    assert first.left.startswith("evaluates the expectation on line 19 as passed: ")
+    assert first.right.startswith("evaluates it as failed: ")
 
 
 def test_a_run_that_was_broken_off_is_compared_as_far_as_it_came():
@@ -264,7 +268,7 @@ def test_a_run_that_was_broken_off_is_compared_as_far_as_it_came():
     cut = [started(asked), *traffic(asked, until_s=50.0), Ended(at_s=50.0, status="interrupted")]
     found = compare(asked, cut, whole)
     assert found.agreement is Agreement.INCONCLUSIVE
-    assert found.doubts == ("netns did not finish: compared until 49.999 s",)
+    assert found.doubts == ("netns did not finish, so the runs were compared only up to 49.999 s",)
 
 
 def test_tables_at_a_moment_are_judged_at_their_switch():
@@ -309,7 +313,7 @@ def test_a_late_machine_widens_the_tolerance():
     assert two([member(0.0), early], [member(0.0), lately]).agreement is Agreement.DIFFERENT
     found = two([member(0.0), early, late, step], [member(0.0), lately])
     assert found.agreement is Agreement.ALIKE
-    assert (40.0, "this machine was late") in found.tolerance.parts
+    assert (40.0, "this host had scheduling delays") in found.tolerance.parts
 
 
 # --- chance -------------------------------------------------------------------------------------------------
@@ -329,7 +333,9 @@ def test_losses_by_chance_are_compared_by_their_share():
     chance = with_loss(0.1)
     found = two(traffic(chance, every(10)), traffic(chance, every(10, 3)), chance)
     assert found.agreement is Agreement.ALIKE
-    assert found.chance == ("compared by loss: what n2 gets of ring (10% and 10% lost)",)
+    assert found.chance == (
+        "datagrams of ring delivered to n2 were compared by loss ratio (10% and 10% lost)",
+    )
 
 
 def test_another_share_than_chance_explains_parts_them():
@@ -359,7 +365,7 @@ def test_tables_behind_a_cable_that_loses_reports_are_left_to_chance():
     gone = member(100.0, present=False)
     found = two([*all_members(), *traffic(chance)], [*all_members(), gone, *traffic(chance)], chance)
     assert found.agreement is Agreement.ALIKE
-    assert found.chance == ("not compared, since chance decides: the tables of sw1",)
+    assert found.chance == ("the tables of sw1 were not compared because they depend on random packet loss",)
     other = member(100.0, "p3", present=False)
     assert two(all_members(), [*all_members(), other], chance).agreement is Agreement.DIFFERENT
 
@@ -370,7 +376,8 @@ def test_datagrams_behind_tables_of_chance_are_left_out():
     found = two([*all_members(), *traffic(chance)], [*all_members(), *gone, *traffic(chance, lossy)], chance)
     assert found.agreement is Agreement.ALIKE
     assert (
-        "not compared, since chance decides: what n2 receives of ring, behind such a switch" in found.chance
+        "deliveries of ring to n2 were not compared because they pass through a switch whose tables "
+        "depend on random packet loss" in found.chance
     )
 
 
@@ -393,7 +400,7 @@ def parts(the_plan):
     return {why: seconds for seconds, why in two([], [], the_plan).tolerance.parts}
 
 
-RANDOM = "hosts answer and repeat at random moments"
+RANDOM = "hosts send and repeat their reports after random delays"
 
 
 def test_the_tolerance_knows_who_asks():
@@ -453,7 +460,7 @@ def tree():
 
 
 @pytest.mark.parametrize(
-    ("deaf", "hop"), [(("n2",), "the cable sw2:p2 to n2"), (("n2", "n3"), "between n1 and n2")]
+    ("deaf", "hop"), [(("n2",), "the link from sw2:p2 to n2"), (("n2", "n3"), "between n1 and n2")]
 )
 def test_the_stretch_ends_where_another_host_still_hears(deaf, hop):
     the_plan = tree()

@@ -144,31 +144,40 @@ def test_a_full_disk_is_the_hosts_fault():
 
 
 DAMAGE = {
-    "no JSON": ("not json", "is no record: "),
-    "no object": ("[1]", 'is no record: a JSON object with a "t" is wanted'),
-    "no kind": ('{"at_s":1}', 'is no record: a JSON object with a "t" is wanted'),
-    "kind is a number": ('{"t":1}', 'is no record: a JSON object with a "t" is wanted'),
-    "unknown kind": ('{"t":"heard"}', "unknown kind of record 'heard'; known: started, phase, sent"),
-    "unknown field": ('{"t":"acted","at_s":1,"text":"x","who":1}', "a record 'acted' has no field 'who'"),
-    "missing field": ('{"t":"acted","name":"x"}', "a record 'acted' lacks at_s, text"),
+    "no JSON": ("not json", "invalid record: "),
+    "no object": ("[1]", 'invalid record: expected a JSON object with a "t" field'),
+    "no kind": ('{"at_s":1}', 'invalid record: expected a JSON object with a "t" field'),
+    "kind is a number": ('{"t":1}', 'invalid record: expected a JSON object with a "t" field'),
+    "unknown kind": ('{"t":"heard"}', "unknown record type 'heard'; valid types: started, phase, sent"),
+    "unknown field": (
+        '{"t":"acted","at_s":1,"text":"x","who":1}',
+        "unknown field 'who' in a record of type 'acted'",
+    ),
+    "missing field": (
+        '{"t":"acted","name":"x"}',
+        "a record of type 'acted' is missing required fields: at_s, text",
+    ),
     "text for a number": (
         '{"t":"acted","at_s":"1","text":"x"}',
-        "'at_s' of a record 'acted' is not a number",
+        "invalid field 'at_s' in a record of type 'acted': expected a number",
     ),
-    "number for a text": ('{"t":"acted","at_s":1,"text":2}', "'text' of a record 'acted' is not a text: 2"),
+    "number for a text": (
+        '{"t":"acted","at_s":1,"text":2}',
+        "invalid field 'text' in a record of type 'acted': expected a string, got 2",
+    ),
     "true for a number": (
         '{"t":"acted","at_s":true,"text":"x"}',
-        "'at_s' of a record 'acted' is not a number",
+        "invalid field 'at_s' in a record of type 'acted': expected a number",
     ),
     "names": (
         '{"t":"arrived","at_s":1,"stream":1,"sender":"n1","sequence":0,"hosts":"n2"}',
-        "'hosts' of a record 'arrived' is not a list of names: 'n2'",
+        "invalid field 'hosts' in a record of type 'arrived': expected a list of names, got 'n2'",
     ),
     "counters": (
         '{"t":"ended","at_s":1,"status":"complete","counters":{"a":"b"}}',
-        "'counters' of a record 'ended' is not a mapping to whole numbers",
+        "invalid field 'counters' in a record of type 'ended': expected a mapping of names to integers",
     ),
-    "bytes": ("\xff", "is no record: "),
+    "bytes": ("\xff", "invalid record: "),
 }
 
 
@@ -188,12 +197,12 @@ def test_damage_in_the_middle_is_named(tmp_path, line, message):
 def test_a_last_line_that_is_whole_but_wrong_is_damage(tmp_path):
     path = tmp_path / FILE_NAME
     path.write_text('{"t":"heard"}')
-    with pytest.raises(ScenarioError, match=r"run.jsonl:1:1: unknown kind"):
+    with pytest.raises(ScenarioError, match=r"run.jsonl:1:1: unknown record type"):
         read(path)
 
 
 def test_no_file_is_an_error(tmp_path):
-    with pytest.raises(ScenarioError, match=r"run.jsonl:1:1: cannot be read: No such file"):
+    with pytest.raises(ScenarioError, match=r"run.jsonl:1:1: cannot read the file: No such file"):
         read(tmp_path)
 
 

@@ -103,7 +103,7 @@ def test_a_lost_scheduler_is_told_at_once(ask, tmp_path):
         rows = answers(ask("seed=1..60"), by=campaign)
         next(rows)
         begun.scheduler.kill()
-        with pytest.raises(HostError, match="is gone; fix: start it again"):
+        with pytest.raises(HostError, match=r"^lost the connection to .*; fix: restart the scheduler"):
             list(rows)
         assert campaign.is_broken
 
@@ -117,7 +117,7 @@ def test_a_prediction_that_ends_its_workers_is_given_up(ask, tmp_path, monkeypat
     question = ask("seed=1")
     with dask_cluster(tmp_path, workers=2) as begun, Cluster(begun.address) as cluster:
         found = Campaign(cluster=cluster).answers(ends_its_worker, lambda _: build(question.variant), 1)
-        with pytest.raises(HostError, match=r"^2 workers of .* ended while they predicted; fix: "):
+        with pytest.raises(HostError, match=r"^2 workers of .* died while running a prediction; fix: "):
             next(found)
 
 
@@ -126,7 +126,9 @@ def test_workers_with_another_harness_are_refused(ask, address, monkeypatch):
     with Cluster(address) as cluster:
         rows = answers(ask("seed=1..60"), by=Campaign(cluster=cluster))
         there = (
-            r"^multicast-harness is 0\.2\.0 on Python .*, source \S+ on tcp://127.0.0.1:\d+, and 0\.3\.0 here"
+            r"^version mismatch: the worker at tcp://127.0.0.1:\d+ "
+            r"has multicast-harness 0\.2\.0 on Python .*, "
+            r"source \S+, but this host has 0\.3\.0;"
         )
         with pytest.raises(HostError, match=there):
             next(rows)
@@ -136,7 +138,9 @@ def test_a_scheduler_without_workers_is_told(ask, tmp_path, monkeypatch):
     monkeypatch.setattr(module, "_WORKERS_WITHIN_S", 0.0)
     with dask_cluster(tmp_path, workers=0) as begun, Cluster(begun.address) as cluster:
         rows = answers(ask("seed=1..3"), by=Campaign(cluster=cluster))
-        with pytest.raises(HostError, match=f"has no workers; fix: start some: dask worker {begun.address} "):
+        with pytest.raises(
+            HostError, match=f"has no workers; fix: start workers with: dask worker {begun.address} "
+        ):
             next(rows)
 
 
@@ -150,7 +154,9 @@ def test_a_scheduler_without_workers_is_told(ask, tmp_path, monkeypatch):
     ],
 )
 def test_a_wrong_address_is_told(address, why):
-    with pytest.raises(HostError, match=f"^no Dask scheduler answers at '{address}'{why}; fix: start one"):
+    with pytest.raises(
+        HostError, match=f"^cannot connect to a Dask scheduler at '{address}'{why}; fix: start a scheduler"
+    ):
         Cluster(address)
 
 
@@ -158,25 +164,32 @@ def test_a_server_that_is_no_scheduler_is_told(monkeypatch):
     monkeypatch.setattr(module, "_SCHEDULER_WITHIN_S", 0.2)
     with socket.create_server(("127.0.0.1", 0)) as mute:
         address = f"127.0.0.1:{mute.getsockname()[1]}"
-        with pytest.raises(HostError, match=f"^no Dask scheduler answers at '{address}'; fix: start one"):
+        with pytest.raises(
+            HostError, match=f"^cannot connect to a Dask scheduler at '{address}'; fix: start a scheduler"
+        ):
             Cluster(address)
 
 
 def test_a_worker_is_no_scheduler(address):
     with Client(address, set_as_default=False) as client:
         worker = next(iter(client.nthreads()))
-    with pytest.raises(HostError, match=rf"^no Dask scheduler answers at '{worker}' \(there is a worker\); "):
+    with pytest.raises(
+        HostError,
+        match=rf"^cannot connect to a Dask scheduler at '{worker}' \(the server .* is a worker\); ",
+    ):
         Cluster(worker)
 
 
 def test_another_dask_is_told(address, monkeypatch):
     there = distributed.__version__
     monkeypatch.setattr(distributed, "__version__", "1.0")
-    with pytest.raises(HostError, match=f", and 1.0 here; fix: pip install distributed=={there}"):
+    with pytest.raises(HostError, match=f", but this host has 1.0; fix: pip install distributed=={there}"):
         Cluster(address)
 
 
 def test_without_distributed_its_cure_is_told(monkeypatch):
     monkeypatch.setitem(sys.modules, "distributed", None)
-    with pytest.raises(HostError, match="--dask needs Dask; fix: pip install distributed"):
+    with pytest.raises(
+        HostError, match="--dask requires Dask, which is not installed; fix: run pip install distributed"
+    ):
         Cluster("127.0.0.1:8786")

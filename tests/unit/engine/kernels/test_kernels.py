@@ -63,7 +63,9 @@ def test_a_version_names_its_newest_kernel():
     other = add("6.12.3")
     assert (cache.find("6.1"), cache.find("6.1.9"), cache.find("6.12")) == (newest, older, other)
     with pytest.raises(
-        HostError, match=rf"no kernel 5.10, only 6.12.3{cache.MARK}, 6.1.12{cache.MARK}, 6.1.9{cache.MARK}"
+        HostError,
+        match="kernel 5.10 has not been built; available kernels: "
+        rf"6.12.3{cache.MARK}, 6.1.12{cache.MARK}, 6.1.9{cache.MARK}",
     ) as caught:
         cache.find("5.10")
     assert caught.value.cure == "run mcast kernel build --source linux-5.10.tar.xz"
@@ -181,13 +183,13 @@ def test_a_built_kernel_is_kept_with_its_configuration_and_nothing_else(tmp_path
     assert kernel.path.read_text(encoding="ascii") == "kernel\n"
     assert "CONFIG_UML_TIME_TRAVEL_SUPPORT=y" in (kernel.path.parent / "config").read_text(encoding="ascii")
     assert [path.name for path in cache.folder().iterdir()] == [f"6.99.1{cache.MARK}"]
-    assert "compiling: 1 files, now kernel/fork.o" in told
+    assert "compiling file 1: kernel/fork.o" in told
 
 
 @pytest.mark.usefixtures("tools")
 def test_a_source_that_lacks_an_option_is_refused_before_it_is_compiled(tmp_path):
     without = "sed -i /TIME_TRAVEL/d $(O)/.config"
-    with pytest.raises(LabError, match="it lacks CONFIG_UML_TIME_TRAVEL_SUPPORT"):
+    with pytest.raises(LabError, match="options that labs require: CONFIG_UML_TIME_TRAVEL_SUPPORT"):
         building.build(source(tmp_path, configured=without, compiled="false"), 1, lambda _: None)
     assert not list(cache.folder().iterdir())
 
@@ -195,7 +197,7 @@ def test_a_source_that_lacks_an_option_is_refused_before_it_is_compiled(tmp_path
 @pytest.mark.usefixtures("tools")
 def test_a_source_in_which_a_change_has_no_place_is_refused(tmp_path):
     other = {"fs/eventpoll.c": "int ep_poll;\n"}
-    with pytest.raises(LabError, match=r"cannot be used: fs/eventpoll.c differs from"):
+    with pytest.raises(LabError, match=r"cannot patch this kernel source: fs/eventpoll.c differs from"):
         building.build(source(tmp_path, compiled="false", **other), 1, lambda _: None)
 
 
@@ -216,7 +218,10 @@ def test_a_build_that_breaks_ends_with_the_compilers_words(tmp_path):
 
 @pytest.mark.parametrize(
     ("program", "why"),
-    [("echo 'GLIBC_2.38 not found' >&2; exit 1", "GLIBC_2.38 not found"), ("exit 3", "it exits with 3")],
+    [
+        ("echo 'GLIBC_2.38 not found' >&2; exit 1", "GLIBC_2.38 not found"),
+        ("exit 3", "it exited with status 3"),
+    ],
 )
 def test_a_kernel_that_does_not_run_here_is_told_before_a_lab_begins(tmp_path, program, why):
     kernel = tmp_path / "linux"

@@ -30,8 +30,8 @@ def test_this_python_goes_before_that_of_the_distribution(machine):
 @pytest.mark.parametrize(
     ("lacks", "said"),
     [
-        ((), "Python's package mininet is not installed; fix: apt-get install mininet"),
-        (("mnexec",), "mnexec is not installed, which Mininet needs; fix: apt-get install mininet"),
+        ((), "the Python package mininet is not installed; fix: apt-get install mininet"),
+        (("mnexec",), "Mininet requires mnexec, which is not installed; fix: apt-get install mininet"),
     ],
 )
 def test_a_host_without_mininet_is_told_the_fix(machine, lacks, said):

@@ -12,7 +12,7 @@ def test_a_line_says_who_was_heard_until_when():
         "10.0.0.3": {"10.0.0.1": 3.19},
     }
     assert table(heard, NAMES, speed=100) == [
-        "n1 heard n2 n3 until about 260 s",
-        "n2 heard n1 to the end, n3 until about 130 s",
-        "n3 heard n1 to the end, n2 never",
+        "n1: n2 n3 received until about 260 s",
+        "n2: n1 received until the end, n3 received until about 130 s",
+        "n3: n1 received until the end, n2 never received",
     ]

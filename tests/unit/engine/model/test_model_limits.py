@@ -30,11 +30,11 @@ def test_every_word_is_named_once_with_the_first_host(tmp_path):
     assert refused(tmp_path, rules) == (
         (
             'n1: the model cannot evaluate "limit" in "nft add rule inet f c limit rate 5/second accept";'
-            " run it in a lab: --backend netns"
+            " run the scenario in a lab with --backend netns"
         ),
         (
             'n1: the model cannot evaluate "-m u32" in "iptables -A INPUT -m u32 --u32 0=1 -j DROP";'
-            " run it in a lab: --backend netns"
+            " run the scenario in a lab with --backend netns"
         ),
     )
 

@@ -42,23 +42,23 @@ def refused(folder: Path, text: str, variant: str) -> list[str]:
 
 def test_a_timer_is_told_where_it_is_written(tmp_path: Path) -> None:
     assert refused(tmp_path, FILE, "short") == [
-        "7:64: core.10: membership interval 3",
-        "9:44: r: query interval 4",
-        "16:55: sw1: max response time 2",
-        "16:55: sw2: max response time 2",
+        "7:64: core.10: the membership interval of 3",
+        "9:44: r: the query interval of 4",
+        "16:55: sw1: the max response time of 2",
+        "16:55: sw2: the max response time of 2",
     ]
 
 
 def test_a_timer_that_is_set_later_is_told_there(tmp_path: Path) -> None:
     steps = "timeline: [{at: 1s, set: {switch: sw1, membership_interval: 2s}}]\nexpect:"
     text = FILE.replace("expect:", steps).replace("core: {", "core: {membership_interval: 3s, ")
-    assert "12:61: sw1: membership interval 2" in refused(tmp_path, text, "short")
+    assert "12:61: sw1: the membership interval of 2" in refused(tmp_path, text, "short")
 
 
 def test_a_timer_of_the_profile_is_told_at_the_speed(tmp_path: Path) -> None:
     text = FILE.replace("speed: 100", "speed: 200").replace(", querier: {max_response: 5s}", "")
-    assert "3:8: every node: unsolicited report interval 1" in refused(tmp_path, text, "short")
-    assert "14:17: every node: unsolicited report interval 1" in refused(
+    assert "3:8: every node: the unsolicited report interval of 1" in refused(tmp_path, text, "short")
+    assert "14:17: every node: the unsolicited report interval of 1" in refused(
         tmp_path, text.replace("speed: 10}", "speed: 150}"), "slow"
     )
 
@@ -72,5 +72,5 @@ def test_an_installed_program_has_no_other_time(tmp_path: Path) -> None:
     netns = create("netns")
     assert netns.refusals(plan) == ()
     assert netns.refusals(replace(plan, speed=50.0)) == (
-        "totem: an installed program runs in this machine's time; use speed 1",
+        "totem: an installed program can only run in real time; use speed 1",
     )

@@ -99,7 +99,7 @@ def test_a_tool_that_nobody_knows_is_refused(make_plan: Callable[..., Plan], tmp
     file = tmp_path / "plan.json"
     file.write_text(json.dumps(data), encoding="utf-8")
 
-    with pytest.raises(ScenarioError, match="is not the plan of a run: 'iperf'"):
+    with pytest.raises(ScenarioError, match="not a valid plan file: 'iperf'"):
         plan_file.load(file)
 
 
@@ -110,7 +110,7 @@ def test_something_else_is_refused_by_name(tmp_path: Path, text: str) -> None:
     file = tmp_path / "plan.json"
     file.write_text(text, encoding="utf-8")
 
-    with pytest.raises(ScenarioError, match=r"plan\.json:1:1: is not the plan of a run"):
+    with pytest.raises(ScenarioError, match=r"plan\.json:1:1: not a valid plan file"):
         plan_file.load(file)
 
 

@@ -201,7 +201,7 @@ def test_a_lab_that_ends_without_a_result_shows_its_last_words(
     outcome = pool.wait("a")
 
     assert isinstance(outcome.error, LabError)
-    assert "in phase 'build' without a result" in str(outcome.error)
+    assert "in phase 'build' without producing a result" in str(outcome.error)
     assert words in str(outcome.error)
     assert outcome.exit_code is ExitCode.INTERNAL
 
@@ -257,7 +257,7 @@ def test_what_this_machine_spoilt_is_run_again_alone_and_said(
     assert outcome.status is Status.PASSED
     (remark,) = outcome.remarks
     assert remark.startswith(
-        "run again alone, at speed 25, because in the first run this machine dropped 7 frames (backlog) and "
+        "retried at speed 25 with no other labs running, because this host dropped 7 frames (backlog) and "
     )
     assert "small-late-fake-7" in remark
     assert [event.alone for event in seen if isinstance(event, Queued)] == [False, True]
@@ -273,8 +273,8 @@ def test_a_failure_in_a_disturbed_run_counts_when_a_calm_one_confirms_it(
     assert outcome.status is Status.FAILED
     assert outcome.impairments == ""
     assert (
-        "run again alone, at speed 25, because in the first run this machine was late by 10 ms"
-        in outcome.remarks[0]
+        "retried at speed 25 with no other labs running, "
+        "because this host had scheduling delays of up to 10 ms" in outcome.remarks[0]
     )
 
 
@@ -289,7 +289,7 @@ def test_what_this_machine_spoils_each_time_is_inconclusive(
     assert outcome.exit_code is ExitCode.FAILED
     assert outcome.folder is not None
     assert outcome.folder.name == "small-restless-fake-7-alone-2"
-    assert outcome.remarks[0].startswith("run again alone 2 times, at speed 6.25, because in the first run")
+    assert outcome.remarks[0].startswith("retried 2 times at speed 6.25 with no other labs running, because")
     assert [event.alone for event in seen if isinstance(event, Queued)] == [False, True, True]
 
 
@@ -353,7 +353,7 @@ def test_a_lab_that_takes_too_long_is_ended_and_says_where_it_was(
         outcome = pool.wait("a")
 
     assert isinstance(outcome.error, LabError)
-    assert "did not end within 3 s; it was last in phase 'run'" in str(outcome.error)
+    assert "timed out after 3 s in phase 'run'" in str(outcome.error)
 
 
 def test_a_held_lab_is_judged_and_ends_when_asked(

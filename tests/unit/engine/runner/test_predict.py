@@ -109,5 +109,5 @@ def test_the_replay_command_keeps_no_lab(make_plan: MakePlan, tmp_path: Path) ->
 
 
 def test_a_lab_predicts_nothing(make_plan: MakePlan) -> None:
-    with pytest.raises(ValueError, match="fake runs in real time"):
+    with pytest.raises(ValueError, match="fake builds a lab and cannot be used for predictions"):
         predict(make_plan(), backend="fake")

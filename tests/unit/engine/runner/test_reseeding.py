@@ -41,7 +41,7 @@ def test_who_answers_first_is_luck(plan):
     for leads in (False, True):
         found = compare_by_draws(plan, without, with_line, "model", model_leads=leads)
         assert found.agreement is Agreement.ALIKE
-        assert "model does the same" in found.chance[-1]
+        assert "model gives the same result" in found.chance[-1]
 
 
 def test_what_no_luck_explains_parts_them(plan):

@@ -52,7 +52,7 @@ def test_what_this_machine_spoilt_is_run_again_in_virtual_time_and_said(
 
     assert (outcome.status, outcome.backend, outcome.plan.speed) == (Status.PASSED, "virtual", 1.0)
     (remark,) = outcome.remarks
-    assert remark.startswith("run again in virtual time, because in the first run this machine dropped 7 ")
+    assert remark.startswith("retried in virtual time because this host dropped 7 ")
     assert "small-late-fake-7" in remark
     assert "--backend virtual" in outcome.replay
     assert queued(seen) == [False, False]
@@ -99,7 +99,7 @@ def test_where_that_kernel_breaks_a_run_is_made_again_alone(
 ) -> None:
     class Broken(InVirtualTime):
         def run(self, *given: object) -> None:
-            raise LabError("the kernel in user mode has ended")
+            raise LabError("the guest kernel exited")
 
     monkeypatch.setitem(backends._FACTORIES, "virtual", Broken)
     pool.submit("a", request_of(make_plan("late")))
@@ -107,8 +107,8 @@ def test_where_that_kernel_breaks_a_run_is_made_again_alone(
     outcome = pool.wait("a")
 
     assert (outcome.status, outcome.backend, outcome.plan.speed) == (Status.PASSED, "fake", 25.0)
-    assert outcome.remarks[0].startswith("run again alone, at speed 25, because in the first run this ")
-    assert outcome.remarks[0].endswith("in virtual time it broke: the kernel in user mode has ended")
+    assert outcome.remarks[0].startswith("retried at speed 25 with no other labs running, because this ")
+    assert outcome.remarks[0].endswith("a retry in virtual time failed: the guest kernel exited")
     assert queued(seen) == [False, False, True]
 
 

@@ -122,5 +122,5 @@ def test_notes_of_the_lab_come_whole_and_the_end_of_the_line_is_told(both):
     both.end()
 
     assert both.notes == [b"ready", b""]
-    with pytest.raises(LabError, match="the line to the kernel has ended"):
+    with pytest.raises(LabError, match="the serial line between the host and the guest kernel was closed"):
         both.inside.turn({}, 0)

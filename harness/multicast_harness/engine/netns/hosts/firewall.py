@@ -33,7 +33,7 @@ def check_tools(plan: Plan) -> None:
     for tool, package in _PACKAGES.items():
         if tool in carriers and _find(tool) is None:
             raise HostError(
-                f"{tool}, which sets the firewall rules of {carriers[tool]}, is not installed",
+                f"the firewall rules of {carriers[tool]} require {tool}, which is not installed",
                 f"apt-get install {package}",
             )
 
@@ -66,11 +66,13 @@ def _run(host: str, command: FirewallCommand, lock: int) -> None:
             env={"PATH": PATH, "LC_ALL": "C", "XTABLES_LOCKFILE": f"/proc/self/fd/{lock}"},
         )
     except subprocess.TimeoutExpired as error:
-        raise LabError(f"firewall of {host}: {command} did not end within {LIMIT_S:g} s") from error
+        raise LabError(f"firewall of {host}: {command} timed out after {LIMIT_S:g} s") from error
     if done.returncode:
         said = " / ".join(line.strip() for line in done.stderr.splitlines() if line.strip())
-        refused = f"firewall of {host}: {command} was refused: {said or f'exit {done.returncode}'}"
-        raise RuleRefusedError(f"{refused}; fix: correct the rule, or load the module that it needs")
+        refused = f"firewall of {host}: {command} failed: {said or f'exit status {done.returncode}'}"
+        raise RuleRefusedError(
+            f"{refused}; fix: correct the rule, or load the kernel module that it requires"
+        )
 
 
 def _find(tool: str) -> str | None:

@@ -56,6 +56,6 @@ def _drop(table: str, device: str, conditions: Iterable[Rule]) -> None:
                     for condition in conditions
                 ),
             ),
-            f"silence of the kernel's own reports on {device}",
+            f"block the kernel's membership reports on {device}",
             needs=EGRESS_HOOK,
         )

@@ -48,7 +48,7 @@ class RouterQuerier:
     ) -> None:
         querier = router.querier.get(dialect)
         if querier is None:
-            msg = f"{router.name} has no querier of {dialect.name}"
+            msg = f"{router.name} has no {dialect.name} querier"
             raise LabError(msg)
         self._dialect = dialect
         self._loop = loop

@@ -53,7 +53,7 @@ class Cable:
         near, far = self.near, self.far
         if far.up is None and near.device != RELAY:
             return f"{far.device} on {near.device}"
-        return f"cable from {near.veth.name} of {near.device} to {far.veth.name} of {far.device}"
+        return f"link from {near.veth.name} of {near.device} to {far.veth.name} of {far.device}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -124,7 +124,7 @@ def _number_ports(
     counts = dict.fromkeys((switch.name for switch in switches), 0)
     names = [switch.name for switch in switches] + [host.name for host in hosts]
     if len(set(names)) != len(names):
-        raise LabError("two devices of one name in a fabric")
+        raise LabError("two devices in the network have the same name")
     ports: dict[End, int] = {}
     ends = [(host.switch, host.port) for host in hosts]
     ends += [link.a for link in links]
@@ -132,7 +132,7 @@ def _number_ports(
     for end in ends:
         switch, port = end
         if switch not in counts:
-            raise LabError(f"port {port} is on {switch}, which is no switch of this fabric")
+            raise LabError(f"port {port} refers to {switch}, which is not a switch in this network")
         if end in ports:
             raise LabError(f"port {port} of {switch} is used twice")
         # The two ends of a link must have different indexes, even in different namespaces. Otherwise the

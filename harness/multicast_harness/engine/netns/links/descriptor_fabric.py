@@ -84,4 +84,4 @@ class HeldFabric:
             )
             settings = messages.host_settings(UNDER_A_BRIDGE[1], reports)
             with inside(self._host_fds[host.name]), NetlinkSocket() as socket:
-                socket.request((bridge, settings, port), f"the bridge of {host.name}")
+                socket.request((bridge, settings, port), f"create the bridge of {host.name}")

@@ -125,7 +125,7 @@ class Fabric:
         except LabError as error:
             errors.append(str(error))
         if errors:
-            raise LabError("tear-down: " + "; ".join(errors))
+            raise LabError("teardown failed: " + "; ".join(errors))
 
     # --- namespace access ---------------------------------------------------------------------------------
 
@@ -190,7 +190,8 @@ class Fabric:
                 return
             if time.monotonic() > deadline_s:
                 raise LabError(
-                    f"waited {limit_s:g} s: {total - missing} of {total} ports forwarding; {waiting[0]}"
+                    f"timed out after {limit_s:g} s with only {total - missing} of {total} ports "
+                    f"forwarding; {waiting[0]}"
                 )
             time.sleep(_POLL_S)
 
@@ -208,12 +209,12 @@ class Fabric:
     def bridge_options(self, switch: str, options: Mapping[str, int]) -> None:
         """Set ``BRIDGE_OPTIONS`` on a switch's bridge, enabling the querier last. Raises RefusedError."""
         batch = messages.bridge_options(INTERFACE_INDEX, options)
-        self._sockets[switch].request(batch, f"options of {switch}: {', '.join(options)}")
+        self._sockets[switch].request(batch, f"set the bridge options of {switch}: {', '.join(options)}")
 
     def port_options(self, switch: str, port: str, options: Mapping[str, int]) -> None:
         """Set ``messages.PORT_OPTIONS`` of a switch's port. Raises RefusedError."""
         message = messages.port_options(self.port_index(switch, port), options)
-        self._sockets[switch].request((message,), f"options of {port} of {switch}")
+        self._sockets[switch].request((message,), f"set the options of port {port} of {switch}")
 
     def set_switch_address(self, switch: str, address: IPv4Address) -> None:
         """Set or replace the /32 address of a switch's bridge, which is the source of its queries.
@@ -228,7 +229,7 @@ class Fabric:
             for one, gone in ((before, True), (address, False))
             if one is not None
         ]
-        self._sockets[switch].request(batch, f"address {address} of {switch}")
+        self._sockets[switch].request(batch, f"set the address of {switch} to {address}")
         self._addresses[switch] = address
 
     def set_switch_link_local(self, switch: str, address: IPv6Address | None) -> None:
@@ -247,7 +248,7 @@ class Fabric:
             for one, gone in ((before, True), (address, False))
             if one is not None
         ]
-        self._sockets[switch].request(batch, f"link-local address of {switch}")
+        self._sockets[switch].request(batch, f"set the link-local address of {switch}")
         self._link_locals[switch] = address
 
     def restart_bridge(self, switch: str) -> None:
@@ -259,12 +260,12 @@ class Fabric:
         batch: list[bytes | bytearray] = [messages.set_link(INTERFACE_INDEX, up=up) for up in (False, True)]
         if link_local is not None:  # the kernel removes IPv6 addresses when a link goes down
             batch.append(host_ipv6.address(INTERFACE_INDEX, IPv6Interface((link_local, 64))))
-        self._sockets[switch].request(batch, f"restart of {switch}")
+        self._sockets[switch].request(batch, f"restart {switch}")
 
     def set_link(self, switch: str, port: str, *, up: bool) -> None:
         """Set a switch port administratively up or down. The carrier at the other end follows."""
         message = messages.set_link(self.port_index(switch, port), up=up)
-        self._sockets[switch].request((message,), f"{port} of {switch} {'up' if up else 'down'}")
+        self._sockets[switch].request((message,), f"set {port} of {switch} {'up' if up else 'down'}")
         self._up[switch, port] = up
         self._wiring.carrier_follows(switch, port, up=up)
 
@@ -276,7 +277,7 @@ class Fabric:
         """
         length = next(self._queue_lengths)
         message = messages.set_link(self.port_index(switch, port), queue_length=length)
-        self._sockets[switch].request((message,), f"queue of {port} of {switch}")
+        self._sockets[switch].request((message,), f"restart the transmit queue of {port} of {switch}")
         if (host := self._plugged.get((switch, port))) is not None:
             index = self._hosts[host].index
             self._host_request(host, (messages.set_link(index, queue_length=length),))
@@ -315,7 +316,7 @@ class Fabric:
         with inside(self.host_fd(host)):
             socket = NetlinkSocket()
         with socket:
-            socket.request(batch, f"{self._hosts[host].interface} of {host}")
+            socket.request(batch, f"configure {self._hosts[host].interface} of {host}")
 
 
 def _configure(host: HostSpec) -> None:
@@ -344,7 +345,7 @@ def _configure(host: HostSpec) -> None:
         *(messages.route(host.index, address) for address in host.routes),
     )
     with NetlinkSocket() as socket:
-        socket.request(batch, f"{host.interface} of {host.name}")
+        socket.request(batch, f"configure {host.interface} of {host.name}")
 
 
 def _forward(host: HostSpec) -> None:
@@ -361,6 +362,6 @@ def _forward(host: HostSpec) -> None:
 
 def _complaint(switch: str, port: str, state: LinkState | None) -> str:
     if state is None:
-        return f"{port} of {switch} is not there"
+        return f"{port} of {switch} does not exist"
     bridged = "" if state.port_state is None else f" and {state.port_state.name}"
     return f"{port} of {switch} is {state.oper_state.name}{bridged}"

@@ -115,7 +115,9 @@ class Losses:
                 *(new_rule(NFPROTO_NETDEV, self._table, _CHAIN, rule) for rule in rules),
             ]
         if messages:
-            self._socket.transaction(messages, f"losses of {self._device}", needs=self._needs)
+            self._socket.transaction(
+                messages, f"set the packet loss rules on {self._device}", needs=self._needs
+            )
         self._is_there = bool(rules)
 
     def close(self) -> None:

@@ -1,4 +1,4 @@
-"""Cut links, whose two halves end in a shared namespace where a relay forwards frames between them.
+"""Links that are split into two veth pairs ("cut links"), so that a relay can delay their frames.
 
 A cut link behaves like a direct link. The inner end that faces a device is up only while the device at the
 far end is administratively up, so carrier changes propagate as usual. ``Cabling`` defines the halves and
@@ -33,7 +33,9 @@ class CutCables:
     def follow(self, outer: End, *, up: bool) -> None:
         """Set the carrier of the far end. Does nothing for an uncut link."""
         if (inner := self._inner.get(outer)) is not None:
-            self._socket.request((messages.set_link(inner.peer_index, up=up),), f"far end of {outer}")
+            self._socket.request(
+                (messages.set_link(inner.peer_index, up=up),), f"set the carrier at the far end of {outer}"
+            )
 
     def close(self) -> None:
         """Release the namespace, which makes the kernel remove its interfaces."""

@@ -49,7 +49,7 @@ class VethWiring(HeldFabric):
         if switch.bridged:
             off = {"mcast_snooping": 0}
             bridge = messages.new_bridge(INTERFACE_INDEX, BRIDGE, switch.mac, switch.mtu, off)
-            socket.request((bridge,), f"bridge of {switch.name}")
+            socket.request((bridge,), f"create the bridge of {switch.name}")
         return socket
 
     def _speak_in(self, fd: int, stack: ExitStack) -> NetlinkSocket:

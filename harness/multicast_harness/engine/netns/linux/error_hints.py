@@ -7,21 +7,25 @@ import traceback
 
 from multicast_harness.errors import HostRefusedError
 
-NETWORKS = "a kernel with CONFIG_NET_NS, CONFIG_VETH, CONFIG_BRIDGE_IGMP_SNOOPING (modprobe veth bridge)"
-DATA_PLANE = "a kernel with CONFIG_NF_TABLES_BRIDGE (modprobe nf_tables nft_meta_bridge)"
-EGRESS_HOOK = "Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS and CONFIG_NFT_NUMGEN"
-FORWARDING = f"{EGRESS_HOOK}, and with CONFIG_NFT_FWD_NETDEV (modprobe nft_fwd_netdev)"
-BRIDGE_QUERIER = "a newer kernel, whose bridges have IFLA_BR_MCAST_QUERIER_STATE"
-ANOTHER_KERNEL = "a newer kernel, or the module that is missing; mcast doctor tries what labs need"
+NETWORKS = (
+    "use a kernel with CONFIG_NET_NS, CONFIG_VETH and CONFIG_BRIDGE_IGMP_SNOOPING (modprobe veth bridge)"
+)
+DATA_PLANE = "use a kernel with CONFIG_NF_TABLES_BRIDGE (modprobe nf_tables nft_meta_bridge)"
+EGRESS_HOOK = "use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS and CONFIG_NFT_NUMGEN"
+FORWARDING = f"{EGRESS_HOOK}, as well as CONFIG_NFT_FWD_NETDEV (modprobe nft_fwd_netdev)"
+BRIDGE_QUERIER = "use a newer kernel that supports IFLA_BR_MCAST_QUERIER_STATE"
+ANOTHER_KERNEL = (
+    "use a newer kernel or load the missing module; mcast doctor checks the kernel features that labs need"
+)
 CONTAINER = (
     "docker run --cap-add NET_ADMIN --cap-add SYS_ADMIN --security-opt apparmor=unconfined "
     "--security-opt systempaths=unconfined, or podman run --security-opt unmask=ALL"
 )
-"""By default, these runtimes start containers without the required privileges or a writable /proc/sys."""
+"""By default, Docker and Podman containers lack the required privileges and a writable /proc/sys."""
 
-_MEMORY = "free memory, or a smaller lab"
-_RIGHTS = "run as root; mcast doctor says which right is missing"
-_FILES = "ulimit -n 65536 (or LimitNOFILE= of the service)"
+_MEMORY = "free some memory, or use a smaller lab"
+_RIGHTS = "run as root; mcast doctor shows which privilege is missing"
+_FILES = "ulimit -n 65536 (or set LimitNOFILE= in the systemd unit)"
 _BY_NUMBER = {
     errno.EPERM: _RIGHTS,
     errno.EACCES: _RIGHTS,
@@ -29,7 +33,7 @@ _BY_NUMBER = {
     errno.ENOBUFS: _MEMORY,
     errno.EMFILE: _FILES,
     errno.ENFILE: _FILES,
-    errno.ENOSPC: "make room on the disk",
+    errno.ENOSPC: "free some disk space",
     errno.EROFS: CONTAINER,
 }
 
@@ -42,5 +46,5 @@ def cure_of(number: int | None, needs: str = ANOTHER_KERNEL) -> str:
 def refused(error: OSError) -> HostRefusedError:
     """Convert a failed system call to a HostRefusedError, and print its traceback to the lab's log."""
     traceback.print_exception(error)
-    what = f" {error.filename}" if error.filename else ""
-    return HostRefusedError(f"this host refused the lab{what}: {error.strerror}", cure_of(error.errno))
+    what = f" ({error.filename})" if error.filename else ""
+    return HostRefusedError(f"a system call failed in the lab{what}: {error.strerror}", cure_of(error.errno))

@@ -137,7 +137,10 @@ class Template:
         self._fields: dict[str, slice] = {}
         for name, sentinel in sentinels.items():
             if image.count(sentinel) != 1:
-                raise AssertionError(f"field {name} is {image.count(sentinel)} times in its template")
+                raise AssertionError(
+                    f"field {name} must occur once in its message template, but occurs "
+                    f"{image.count(sentinel)} times"
+                )
             start = image.index(sentinel)
             self._fields[name] = slice(start, start + len(sentinel))
 
@@ -147,7 +150,7 @@ class Template:
         for name, value in values.items():
             message[self._fields[name]] = value
         if len(message) != len(self._image):
-            raise ValueError("a stamped value is longer or shorter than its field")
+            raise ValueError("a value does not match the length of its field in the message template")
         return message
 
 
@@ -192,7 +195,7 @@ def name_field(name: str) -> bytes:
     """Return an interface name padded with NUL to 16 bytes. Raises ValueError if it is too long."""
     field = name.encode("ascii").ljust(16, b"\0")
     if len(field) != 16 or field[-1]:
-        raise ValueError(f"interface name {name!r} has more than 15 characters")
+        raise ValueError(f"interface name {name!r} is longer than 15 characters")
     return field
 
 
@@ -200,14 +203,14 @@ def mac_field(mac: str) -> bytes:
     """Convert a MAC address such as 02:00:00:00:00:01 to six bytes. Raises ValueError if it is invalid."""
     field = bytes.fromhex(mac.replace(":", ""))
     if len(field) != 6:
-        raise ValueError(f"{mac!r} is no MAC address")
+        raise ValueError(f"{mac!r} is not a valid MAC address")
     return field
 
 
 def _options(options: Mapping[str, int], known: Mapping[str, str]) -> Attributes:
     unknown = [name for name in options if name not in known]
     if unknown:
-        raise ValueError(f"unknown option {unknown[0]!r}; known: {', '.join(known)}")
+        raise ValueError(f"unknown option {unknown[0]!r}; valid options: {', '.join(known)}")
     return [(known[name], value) for name, value in options.items()]
 
 

@@ -132,8 +132,8 @@ def raise_fd_limit(needed: int = 0) -> int:
         break
     if soft < needed:
         raise HostError(
-            f"a lab of this size needs {needed} open files, this process may have {soft}",
-            f"ulimit -n {needed} (or LimitNOFILE= of the service)",
+            f"a lab of this size needs {needed} open files, but this process is limited to {soft}",
+            f"ulimit -n {needed} (or set LimitNOFILE= in the systemd unit)",
         )
     return soft
 
@@ -142,19 +142,21 @@ def _host_error(error: OSError) -> HostError:
     match error.errno:
         case errno.EPERM:
             return HostError(
-                "making a network namespace is not permitted",
-                "run as root, or under a user namespace: unshare --user --map-root-user --net",
+                "creating a network namespace is not permitted",
+                "run as root, or in a user namespace: unshare --user --map-root-user --net",
             )
         case errno.ENOSPC:
             return HostError(
-                "the limit of network namespaces is reached", "sysctl -w user.max_net_namespaces=65536"
+                "the maximum number of network namespaces has been reached",
+                "sysctl -w user.max_net_namespaces=65536",
             )
         case errno.EMFILE | errno.ENFILE:
-            return HostError("no file descriptor is left for a network namespace", "ulimit -n 65536")
+            return HostError("cannot create a network namespace: too many open files", "ulimit -n 65536")
         case errno.ENOENT:
             return HostError(f"{_THIS_NAMESPACE} is missing", "mount -t proc proc /proc")
         case _:
             return HostError(
-                f"the kernel refuses a network namespace: {error.strerror}",
-                "a kernel with CONFIG_NET_NS and free memory (about 0.3 MB a host)",
+                f"cannot create a network namespace: {error.strerror}",
+                "use a kernel with CONFIG_NET_NS, and make sure there is enough free memory (about 0.3 MB "
+                "per lab host)",
             )

@@ -51,7 +51,7 @@ _NLMSGERR_ATTR_MSG = 1
 _SO_SNDBUFFORCE = 32
 _SO_RCVBUFFORCE = 33
 _SENDING_COSTS = 32
-"""Send buffer bytes that a message cannot use (EMSGSIZE from netlink_sendmsg in net/netlink/af_netlink.c)."""
+"""The part of the send buffer that the kernel reserves (netlink_sendmsg in net/netlink/af_netlink.c)."""
 _NFNL_BATCH_BEGIN = 0x10
 _NFNL_BATCH_END = 0x11
 _NFNL_SUBSYS_NFTABLES = 10
@@ -182,7 +182,7 @@ class NetlinkSocket:
                 if number:
                     raise _refusal(number, text, 0, 1, "")
         if answer is None:
-            raise LabError("netlink: the kernel gave no answer")
+            raise LabError("netlink: no response from the kernel")
         return answer
 
     def dump(self, message: bytes) -> Iterator[bytes]:
@@ -196,7 +196,9 @@ class NetlinkSocket:
             if found is not None:
                 yield from found
                 return
-        raise LabError(f"netlink: {_DUMP_TRIES} dumps were interrupted by changes")
+        raise LabError(
+            f"netlink: the dump was interrupted by concurrent changes {_DUMP_TRIES} times in a row"
+        )
 
     def subscribe(self, *groups: int) -> None:
         """Subscribe to notification groups (RTNLGRP_*). Use a dedicated socket for this."""
@@ -286,7 +288,7 @@ class NetlinkSocket:
         if refused is not None:
             raise refused
         if answered != count:
-            raise LabError(f"netlink: {answered} of {count} messages were acknowledged")
+            raise LabError(f"netlink: only {answered} of {count} messages were acknowledged")
 
     def _dump_once(self, message: bytes) -> list[bytes] | None:
         sequence = self._send((message,))
@@ -331,8 +333,8 @@ def _error_of(message: bytes) -> tuple[int, str]:
 def _refusal(
     number: int, text: str, index: int | None, total: int, what: What, needs: str = ANOTHER_KERNEL
 ) -> RefusedError:
-    which = "the request" if index is None else f"message {index + 1} of {total}"
+    which = "the netlink request" if index is None else f"netlink message {index + 1} of {total}"
     phrase = what if isinstance(what, str) or index is None else what[index]
     subject = f"{which} ({phrase})" if phrase else which
     reason = os.strerror(number) + (f": {text}" if text else "")
-    return RefusedError(f"the kernel refused {subject}: {reason}", number, index, needs)
+    return RefusedError(f"the kernel rejected {subject}: {reason}", number, index, needs)

@@ -30,5 +30,5 @@ def compute_checksums(interface: str) -> None:
         try:
             fcntl.ioctl(sock, _SIOCETHTOOL, request)
         except OSError as error:
-            msg = f"the kernel does not switch off checksum offload of {interface}: {error.strerror}"
+            msg = f"cannot disable checksum offload on {interface}: {error.strerror}"
             raise HostRefusedError(msg, cure_of(error.errno)) from error

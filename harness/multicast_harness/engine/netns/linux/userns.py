@@ -77,8 +77,10 @@ def check_isolation() -> None:
             (sys.executable, "-c", _TRIAL), capture_output=True, text=True, check=True
         ).stdout
     except OSError as error:
-        what = f"this user cannot run {sys.executable} ({error.strerror})"
-        raise HostError(what, "use a Python that every user may run, such as /usr/bin/python3") from error
+        what = f"the current user cannot run {sys.executable} ({error.strerror})"
+        raise HostError(
+            what, "use a Python interpreter that all users can run, such as /usr/bin/python3"
+        ) from error
     if found:
         raise HostError(*found.split("\0"))
 
@@ -107,7 +109,7 @@ def enter_user_namespace() -> None:
     threads = int(_status_field("Threads", read_text) or 1)
     if threads != 1:
         raise HostError(
-            f"a process of {threads} threads cannot enter a user namespace",
+            f"cannot enter a user namespace from a process with {threads} threads",
             "run as root, or call multicast_harness.engine.netns.linux.userns.isolate() "
             "before any thread starts",
         )
@@ -128,39 +130,39 @@ def explain_refusal(number: int, read: Read = read_text) -> HostError:
         (read("/proc/self/status") is None, "/proc is not mounted", "mount -t proc proc /proc"),
         (
             _is_number("/proc/sys/user/max_user_namespaces", 0, read),
-            "user namespaces are switched off",
+            "user namespaces are disabled",
             "sysctl -w user.max_user_namespaces=15000",
         ),
         (
             _is_number("/proc/sys/kernel/unprivileged_userns_clone", 0, read),
-            "only root may make user namespaces here",
+            "only root can create user namespaces on this host",
             "sysctl -w kernel.unprivileged_userns_clone=1",
         ),
         (
             _status_field("Seccomp", read) == "2",
-            "this container has not the rights that labs need",
+            "this container lacks the privileges that labs need",
             error_hints.CONTAINER,
         ),
         (
             _is_number("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", 1, read),
-            "AppArmor takes the capabilities from unprivileged user namespaces (Ubuntu 23.10 and later)",
+            "AppArmor denies capabilities to unprivileged user namespaces (Ubuntu 23.10 and later)",
             "sysctl -w kernel.apparmor_restrict_unprivileged_userns=0",
         ),
         (
             number == errno.ENOSPC,
-            "the limit of user or network namespaces is reached",
+            "the maximum number of user or network namespaces has been reached",
             "sysctl -w user.max_user_namespaces=15000 user.max_net_namespaces=65536",
         ),
         (
             number == errno.EPERM,
-            "the kernel refuses a user namespace, as it does in every chroot",
+            "creating a user namespace is not permitted (this is always the case in a chroot)",
             "run as root",
         ),
     )
     for applies, missing, cure in reasons:
         if applies:
             return HostError(missing, cure)
-    return HostError(f"the kernel refuses a user namespace: {os.strerror(number)}", "run as root")
+    return HostError(f"cannot create a user namespace: {os.strerror(number)}", "run as root")
 
 
 def _is_number(path: str, number: int, read: Read) -> bool:

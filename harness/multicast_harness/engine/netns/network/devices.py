@@ -334,7 +334,7 @@ class Devices:
     def unheard(self) -> str:
         """Describe the hosts that have not sent a query yet, for use in a timeout message."""
         silent = [one[1] for one in self._at_start() if not self._queriers[one].is_settled]
-        return f"the first query of {', '.join(dict.fromkeys(silent))}"
+        return f"the first query from {', '.join(dict.fromkeys(silent))}"
 
     def _at_start(self) -> tuple[tuple[Dialect, str], ...]:
         """Return the host queriers that are initially enabled."""
@@ -410,7 +410,7 @@ class Devices:
         """Start or stop a host's querier."""
         querier = self._queriers.get((dialect, host))
         if querier is None:
-            msg = f"{host} is no host that could query in {dialect.name}"
+            msg = f"{host} is not a host with an {dialect.name} querier"
             raise LabError(msg)
         (querier.start if on else querier.stop)()
 

@@ -37,9 +37,9 @@ UNSOLICITED_FLOOR_S = 0.008
 TIMER_FLOOR_S = 0.05
 """An event loop on a busy host is a few milliseconds late, and a timer should be ten times as long."""
 _AGEING = {
-    DataPlane.LINUX_BRIDGE: (0.1, "the kernel's timers fire up to an eighth late"),
-    DataPlane.OPENVSWITCH: (0.1, "the daemon's clock is put forward every hundredth of a second"),
-    DataPlane.EMULATED: (TIMER_FLOOR_S, "the event loop's accuracy"),
+    DataPlane.LINUX_BRIDGE: (0.1, "kernel timers can expire late by up to an eighth of their interval"),
+    DataPlane.OPENVSWITCH: (0.1, "the Open vSwitch clock is advanced in steps of 10 ms"),
+    DataPlane.EMULATED: (TIMER_FLOOR_S, "limited by the accuracy of the lab's event loop"),
 }
 """The minimum membership interval for each data plane, with the reason."""
 DELIVERIES_A_SECOND = 150_000
@@ -89,17 +89,16 @@ def refusals(plan: Plan) -> tuple[str, ...]:
 
 def _timer_refusal(timer: TimerLimit, speed: float) -> Refusal:
     fastest = timer.value_s / timer.floor_s
-    cure = f"use speed {fastest:.4g} or less" if fastest >= 1 else "make the timer longer"
+    cure = f"use speed {fastest:.4g} or less" if fastest >= 1 else "increase the timer"
     text = (
-        f"{timer.owner}: {timer.name} {timer.value_s:g} s at speed {speed:g} is "
-        f"{timer.value_s / speed:.3g} s, under the {timer.floor_s:g} s that can be held "
-        f"({timer.reason}); {cure}"
+        f"{timer.owner}: the {timer.name} of {timer.value_s:g} s becomes {timer.value_s / speed:.3g} s at "
+        f"speed {speed:g}, which is below the minimum of {timer.floor_s:g} s ({timer.reason}); {cure}"
     )
     return Refusal(text, device=timer.owner, setting=timer.setting, value_s=timer.value_s)
 
 
 def _timers(plan: Plan) -> Iterator[TimerLimit]:
-    tick = "two ticks of the kernel's clock"
+    tick = "two kernel clock ticks"
     if plan.nodes:
         yield TimerLimit(
             owner="every node",
@@ -122,11 +121,11 @@ def _forged_timers(plan: Plan) -> Iterator[TimerLimit]:
     for action in plan.actions:
         if action.forgery is not None and isinstance(action.forgery.message, Query):
             yield TimerLimit(
-                owner=f"a forged query of {action.target}",
+                owner=f"forged query from {action.target}",
                 name="max response time",
                 value_s=action.forgery.message.max_response_s,
                 floor_s=WIRE_RESPONSE_FLOOR_S,
-                reason="a tenth of a second is the smallest on the wire",
+                reason="IGMP encodes this time in tenths of a second",
             )
 
 
@@ -188,8 +187,8 @@ def _response_floor_s(dialect: Dialect) -> float:
 
 
 _RESPONSE_REASONS = {
-    Dialect.IGMP: "a tenth of a second is the smallest on the wire",
-    Dialect.MLD: "a host's kernel times its answer in ticks of 4 ms",
+    Dialect.IGMP: "IGMP encodes this time in tenths of a second",
+    Dialect.MLD: "Linux hosts schedule their responses in ticks of 4 ms",
 }
 
 
@@ -212,13 +211,13 @@ def _querier_timers(owner: str, querier: QuerierConfig, under: tuple[str, ...]) 
             name=f"{_of(querier.dialect)}{name}",
             value_s=value_s,
             floor_s=TIMER_FLOOR_S,
-            reason="the event loop's accuracy",
+            reason="limited by the accuracy of the lab's event loop",
             setting=(*under, key),
         )
 
 
 def _bridge_timers(owner: str, querier: QuerierConfig) -> Iterator[TimerLimit]:
-    reason = "the kernel's bridge clamps it silently"
+    reason = "the Linux bridge silently raises shorter intervals to this minimum"
     for name, key, value_s in (
         ("query interval", "query_interval", querier.query_interval_s),
         ("startup query interval", "startup_interval", querier.startup_query_interval_s),
@@ -236,13 +235,13 @@ def _bridge_timers(owner: str, querier: QuerierConfig) -> Iterator[TimerLimit]:
 def _sizes(plan: Plan) -> Iterator[str]:
     if len(plan.hosts) > HOSTS_OF_A_LAB:
         yield (
-            f"{len(plan.hosts)} nodes and routers; at most {HOSTS_OF_A_LAB} fit into one lab; the model "
-            "takes more: mcast predict"
+            f"the scenario has {len(plan.hosts)} nodes and routers, but a lab supports at most "
+            f"{HOSTS_OF_A_LAB}; use mcast predict to simulate larger networks"
         )
     for switch in plan.switches:
         if len(switch.ports) > PORTS_OF_A_BRIDGE:
             yield (
-                f"{switch.name}: {len(switch.ports)} ports, but a kernel bridge has at most "
+                f"{switch.name} has {len(switch.ports)} ports, but a Linux bridge supports at most "
                 f"{PORTS_OF_A_BRIDGE}; use more switches"
             )
 
@@ -254,8 +253,9 @@ def _load(plan: Plan) -> Iterator[str]:
         total += len(stream.senders) * max(0, hearers) * plan.speed / stream.period_s
     if total > DELIVERIES_A_SECOND:
         yield (
-            f"the streams mean {total:,.0f} deliveries a real second at speed {plan.speed:g}, more than the "
-            f"{DELIVERIES_A_SECOND:,} that one process can account; lower the rate, the senders or the speed"
+            f"the streams would deliver {total:,.0f} datagrams per second of real time at speed "
+            f"{plan.speed:g}, but a lab can record at most {DELIVERIES_A_SECOND:,}; reduce the rate, the "
+            "number of senders or the speed"
         )
 
 
@@ -268,34 +268,36 @@ def _hold_times(plan: Plan) -> Iterator[str]:
         if abs(held_s - round(held_s)) > held_s / 1000:
             next_s = math.ceil(held_s) * plan.speed
             yield (
-                f"a forged hello of {action.target}: hold time {hello.hold_time_s:g} s at speed "
-                f"{plan.speed:g} is {held_s:.3g} s, and PIM counts whole seconds; use {next_s:g}s, or speed 1"
+                f"forged PIM hello from {action.target}: the hold time of {hello.hold_time_s:g} s becomes "
+                f"{held_s:.3g} s at speed {plan.speed:g}, but PIM encodes it in whole seconds; use "
+                f"{next_s:g}s, or speed 1"
             )
 
 
 def _unsupported(plan: Plan) -> Iterator[str]:
     for tool in plan.tools:
         if tool.made is Made.SYSTEM and plan.speed != 1:
-            yield f"{tool.name}: an installed program runs in this machine's time; use speed 1"
+            yield f"{tool.name}: an installed program can only run in real time; use speed 1"
     most = SOURCES_OF_A_SOCKET[6]
     for stream in plan.streams:
         if stream.source_specific and stream.group.version == 6 and len(stream.senders) > most:
             yield (
-                f"{stream.name}: an IPv6 socket may name {most} sources (net.ipv6.mld_max_msf, one for "
-                f"the whole machine), not {len(stream.senders)}; use fewer senders, or several streams"
+                f"{stream.name} has {len(stream.senders)} senders, but an IPv6 socket can join at most "
+                f"{most} sources (net.ipv6.mld_max_msf, a system-wide limit); use fewer senders, or several "
+                "streams"
             )
     for switch in plan.switches:
         behaviour = switch.behaviour.get(Dialect.IGMP)
         querier = None if behaviour is None else behaviour.querier
         bridge = switch.data_plane is DataPlane.LINUX_BRIDGE
         if bridge and querier is not None and querier.version == 1:
-            yield f"{switch.name}: the kernel's bridge queries with IGMP version 2 or 3, not 1"
+            yield f"{switch.name}: the Linux bridge querier supports IGMP versions 2 and 3, but not version 1"
         behaviours = _behaviours(plan, switch)
         if bridge and any(b.snooping and b.flood_until is not FloodUntil.QUERIER for b in behaviours):
             yield (
-                f"{switch.name}: the kernel's bridge floods until it knows a querier, and then spares all "
-                "but members and router ports; no other rule for unregistered groups can be set; use a "
-                "profile that has it, such as class-b or class-c"
+                f"{switch.name}: the Linux bridge always floods multicast until it detects a querier, and "
+                "then forwards it only to member ports and router ports; to handle unregistered groups "
+                "differently, use a profile that supports it, such as class-b or class-c"
             )
         if bridge:
             yield from _not_of_a_bridge(switch.name, behaviours)
@@ -326,4 +328,7 @@ def _not_of_a_bridge(name: str, behaviours: tuple[SnoopingConfig, ...]) -> Itera
     ):
         changed += [key] * given
     if changed:
-        yield f"{name}: the kernel's bridge cannot be told {', '.join(changed)}; with emulated: on it can"
+        yield (
+            f"{name}: the Linux bridge does not support setting {', '.join(changed)}; set emulated: on to "
+            "use an emulated switch instead"
+        )

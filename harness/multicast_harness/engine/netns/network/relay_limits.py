@@ -34,20 +34,20 @@ def refusals(plan: Plan) -> Iterator[str]:
     told: dict[str, None] = {}
     for cable, impairment in _short_delays(plan):
         fastest = impairment.delay_s / DELAY_FLOOR_S
-        cure = f"use speed {fastest:.4g} or less" if fastest >= 1 else "make the delay longer"
+        cure = f"use speed {fastest:.4g} or less" if fastest >= 1 else "increase the delay"
         real_s = impairment.delay_s / plan.speed
         told[
-            f"the cable {cable}: delay {impairment.delay_s:g} s at speed "
-            f"{plan.speed:g} is {real_s:.3g} s, under the {DELAY_FLOOR_S:g} s that can be held (the relay "
-            f"is up to a millisecond late); {cure}"
+            f"link {cable}: the delay of {impairment.delay_s:g} s becomes {real_s:.3g} s at speed "
+            f"{plan.speed:g}, which is below the minimum of {DELAY_FLOOR_S:g} s (delayed frames can be "
+            f"forwarded up to 1 ms late); {cure}"
         ] = None
     yield from told
     total = sum(_frames(plan, ends) for ends in plan.relayed)
     if total > FRAMES_A_SECOND:
         yield (
-            f"the cables that delay, double or slow frames would relay up to {total:,.0f} a real second at "
-            f"speed {plan.speed:g}, more than the {FRAMES_A_SECOND:,} that one process can; lower the rate, "
-            "the senders or the speed"
+            f"links with delay, duplication or a rate limit would carry up to {total:,.0f} frames per "
+            f"second of real time at speed {plan.speed:g}, but a lab can relay at most {FRAMES_A_SECOND:,}; "
+            "reduce the rate, the number of senders or the speed"
         )
 
 

@@ -24,7 +24,7 @@ def refusals(plan: Plan) -> Iterator[str]:
     )
     if total > DATAGRAMS_A_SECOND:
         yield (
-            f"the routers would pass on up to {total:,.0f} datagrams a real second at speed {plan.speed:g}, "
-            f"more than the {DATAGRAMS_A_SECOND:,} that one process can; lower the rate, the senders or the "
-            "speed"
+            f"the routers would forward up to {total:,.0f} datagrams per second of real time at speed "
+            f"{plan.speed:g}, but a lab can route at most {DATAGRAMS_A_SECOND:,}; reduce the rate, the "
+            "number of senders or the speed"
         )

@@ -130,7 +130,7 @@ class HeldLab:
         ports = self._devices.ports_of(device)
         if not port and len(ports) > 1:
             raise StepError(
-                f"{device} has several ports; say which: {listed(f'{device}:{one}' for one in ports)}"
+                f"{device} has several ports; specify one of: {listed(f'{device}:{one}' for one in ports)}"
             )
         port = meant(port, ports, f"port of {device}") if port else ports[0]
         processes = self._rooms.enter(device, network)["pid"]
@@ -170,8 +170,8 @@ class HeldLab:
         if missing := set(plan.relayed) - set(self._built.relayed):
             first, second = min(missing, key=str)
             raise StepError(
-                f"the cable {first.device} - {second.device} can only lose frames in this lab; for delay, "
-                "jitter, duplicates or a rate build it with: mcast up --delays FILE"
+                f"the link {first.device} - {second.device} supports only packet loss in this lab; to add "
+                "delay, jitter, duplication or a rate limit, start the lab with: mcast up --delays FILE"
             )
         before, after = (
             [(host.name, host.address6, host.emulated.keys()) for host in one.hosts]
@@ -179,7 +179,7 @@ class HeldLab:
         )
         if before != after:
             raise StepError(
-                "this lab was built without IPv6, and the step is about it: write it into the file"
+                "this step requires IPv6, but the lab was built without it; add the step to the scenario file"
             )
 
     def _follow(self, plan: Plan, now_s: float) -> list[Action]:

@@ -30,7 +30,10 @@ _ANSWERS_WITHIN_S = 10.0
 _MESSAGE_SIZE = 1 << 16
 _LONGEST_NAME = 64
 _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
-CURE = "a kernel with CONFIG_PID_NS and CONFIG_UTS_NS; in a container the right to mount"
+CURE = (
+    "use a kernel with CONFIG_PID_NS and CONFIG_UTS_NS; in a container, also grant permission to mount "
+    "file systems"
+)
 
 
 class Rooms:
@@ -106,10 +109,10 @@ def _receive(warden: socket.socket, count: int) -> list[int]:
     try:
         said, descriptors, _, _ = socket.recv_fds(warden, _MESSAGE_SIZE, count)
     except TimeoutError:
-        said, descriptors = b"no answer", []
+        said, descriptors = b"the sandbox process did not respond", []
     if len(descriptors) != count:
-        why = said.decode(errors="replace") or "it ended"
-        raise HostError(f"no programs can be run on the devices of this lab: {why}", CURE)
+        why = said.decode(errors="replace") or "the sandbox process exited"
+        raise HostError(f"cannot run programs on the devices of this lab: {why}", CURE)
     return descriptors
 
 

@@ -50,7 +50,7 @@ class BondedCables(WithoutTables):
     def carry(self, cables: Iterable[str]) -> None:
         """Make these the only active member links."""
         flushed = [flush_chain(NFPROTO_BRIDGE, _TABLE, name) for name, _, _ in _CHAINS]
-        self._socket.transaction((*flushed, *self._rules(cables)), f"change-over of {self.name}")
+        self._socket.transaction((*flushed, *self._rules(cables)), f"change the active links of {self.name}")
 
     def _rules(self, carrying: Iterable[str]) -> list[bytes]:
         standing_by = [cable for cable in self._cables if cable not in tuple(carrying)]

@@ -128,7 +128,9 @@ class DataPlane:
         Messages of the given protocols are trapped in every mode. All other traffic is forwarded until
         ``set_mode`` is called.
         """
-        self._socket.transaction(_installation(dialects), "data plane", needs=error_hints.DATA_PLANE)
+        self._socket.transaction(
+            _installation(dialects), "install the switch data plane", needs=error_hints.DATA_PLANE
+        )
 
     def set_mode(
         self,
@@ -162,7 +164,7 @@ class DataPlane:
         messages = [] if self._controls_storms else [_STORM_CHAIN]
         messages.append(flush_chain(NFPROTO_BRIDGE, TABLE, STORM))
         messages += (_rule(STORM, rule) for rule in storm_rules(limits, speed))
-        self._socket.transaction(messages, "storm control")
+        self._socket.transaction(messages, "configure storm control")
         self._controls_storms = True
 
     def apply(
@@ -217,7 +219,7 @@ class DataPlane:
         if len(portions) > 1:
             portions = [part for some in (more, rules, less) for part in self._socket.portions(some)]
         for portion in portions:
-            self._socket.transaction(portion, "tables of a switch")
+            self._socket.transaction(portion, "update the switch forwarding tables")
 
     def _messages(self, change: Uses) -> tuple[list[bytes], list[bytes]]:
         """Return the set updates as two lists: those that admit more traffic and those that admit less.
@@ -263,7 +265,7 @@ def _count(uses: Uses, keys: Iterable[SetKey], number: int) -> None:
 
 
 def _some(sources: SourceFilter | None) -> SourceFilter | None:
-    """Return the filter, or None if it passes no source and so is no membership (RFC 9776 section 4.2.13)."""
+    """Return the filter, or None if it passes no source (a non-member, RFC 9776 section 4.2.13)."""
     if sources is None or sources.sources or sources.mode is FilterMode.EXCLUDE:
         return sources
     return None

@@ -39,7 +39,7 @@ class EmulatedSwitch(SnoopingDriver):
         self._members: dict[Entry, SourceFilter | None] = {}
         self._routers: dict[tuple[Dialect, str], bool] = {}
         self._modes: dict[Dialect, None] = {}
-        """The protocols whose rules changed since the last data plane update. Table changes are above."""
+        """The protocols whose forwarding rules have changed since the last data plane update."""
         self._started_s = 0.0
         self._latest_s = 0.0
         """The latest timestamp passed to the state machines."""

@@ -78,7 +78,7 @@ class JsonRpc:
                     return self._checked(answer, method)
             left_s = deadline_s - time.monotonic()
             if left_s <= 0 or not self._readable(left_s):
-                msg = f"waited {limit_s:g} s for {self._name} to answer {method}"
+                msg = f"timed out after {limit_s:g} s waiting for {self._name} to respond to {method}"
                 raise LabError(msg)
             self._receive()
 
@@ -88,7 +88,7 @@ class JsonRpc:
 
     def _checked(self, answer: Answer, method: str) -> Any:
         if answer.error is not None:
-            msg = f"{self._name} refuses {method}: {answer.error}"
+            msg = f"{self._name} rejected {method}: {answer.error}"
             raise LabError(msg)
         return answer.result
 
@@ -107,7 +107,7 @@ class JsonRpc:
         except OSError as error:
             raise self._gone(error.strerror or "") from error
         if not data:
-            raise self._gone("it closed the connection")
+            raise self._gone("connection closed by peer")
         self._text += self._characters.decode(data)
         while self._text:
             try:
@@ -127,7 +127,7 @@ class JsonRpc:
             )
 
     def _gone(self, why: str) -> LabError:
-        return LabError(f"{self._name} is gone: {why}")
+        return LabError(f"lost the connection to {self._name}: {why}")
 
 
 def _connect(path: Path, name: str, limit_s: float) -> socket.socket:
@@ -139,7 +139,10 @@ def _connect(path: Path, name: str, limit_s: float) -> socket.socket:
         except OSError as error:
             found.close()
             if time.monotonic() > deadline_s:
-                msg = f"waited {limit_s:g} s for {name} to listen: {error.strerror}"
+                msg = (
+                    f"timed out after {limit_s:g} s waiting for {name} to accept connections: "
+                    f"{error.strerror}"
+                )
                 raise LabError(msg) from error
         else:
             return found

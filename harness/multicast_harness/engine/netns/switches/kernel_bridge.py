@@ -219,7 +219,9 @@ class KernelBridge:
     def _change_permanent(self, static: StaticGroup, *, present: bool) -> None:
         port = self._fabric.port_index(self.name, static.port)
         message = permanent_member(port, static.group, present=present)
-        self._asking.request((message,), f"{static.group} at {static.port} of {self.name}")
+        self._asking.request(
+            (message,), f"update the static entry for {static.group} on {static.port} of {self.name}"
+        )
 
     def keep_reports_from_nodes(self, kept: bool) -> None:
         """Stop or resume flooding to nodes. The bridge still learns from their reports."""

@@ -235,7 +235,7 @@ class OpenVSwitch:
             # One thread handles both requests and frames, so a frame may have waited this long too.
             self._loop.worst_late_s = max(self._loop.worst_late_s, self._loop.now() - asked_s)
             if answer.error is not None:
-                msg = f"{self.name}: ovs-vswitchd refuses {method}: {answer.error}"
+                msg = f"{self.name}: ovs-vswitchd rejected {method}: {answer.error}"
                 raise HostRefusedError(msg, CURE)
             if method == "mdb/show":
                 found = parse_groups(str(answer.result))

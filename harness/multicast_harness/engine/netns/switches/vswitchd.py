@@ -42,7 +42,7 @@ TOOLS = {
     "setpriv": "util-linux",
 }
 """The required programs and the Debian packages that provide them."""
-CURE = "another version of Open vSwitch (3.1 does), or emulated: on at the switch"
+CURE = "use another version of Open vSwitch (3.1 is known to work), or set emulated: on for the switch"
 """The suggested fix if the installed daemons do not behave as a lab requires."""
 _QUIET = ("-vconsole:warn", "-vsyslog:off", "-vfile:off")
 _DATABASE = "Open_vSwitch"
@@ -66,8 +66,8 @@ def check_tools(plan: Plan) -> None:
     lacking = missing() if genuine else None
     if lacking is not None:
         raise HostError(
-            f"{lacking[0]} is not installed, which {genuine[0]} runs (a genuine Open vSwitch)",
-            f"apt-get install {lacking[1]}; or write emulated: on at the switch",
+            f"{genuine[0]} is a native Open vSwitch and requires {lacking[0]}, which is not installed",
+            f"apt-get install {lacking[1]}, or set emulated: on for the switch",
         )
 
 
@@ -92,7 +92,7 @@ class Vswitchd:
         self._folder = Path()
         self._remove: Callable[[], None] = _nothing
         self._daemons: list[subprocess.Popen[bytes]] = []
-        self._complaints = memfd_create(f"complaints of {name}")
+        self._complaints = memfd_create(f"stderr of {name}")
         self._stack.callback(os.close, self._complaints)
         self._database: JsonRpc | None = None
         self._control: JsonRpc | None = None
@@ -127,10 +127,10 @@ class Vswitchd:
                 tool, check=True, capture_output=True, text=True, timeout=LIMIT_S, env=self._environment()
             )
         except subprocess.CalledProcessError as error:
-            msg = f"{self.name}: ovsdb-tool made no database: {error.stderr.strip()}"
+            msg = f"{self.name}: ovsdb-tool failed to create the database: {error.stderr.strip()}"
             raise HostRefusedError(msg, CURE) from error
         except subprocess.TimeoutExpired as error:
-            msg = f"{self.name}: waited {LIMIT_S:g} s for ovsdb-tool to make a database"
+            msg = f"{self.name}: timed out after {LIMIT_S:g} s waiting for ovsdb-tool to create the database"
             raise LabError(msg) from error
         here = self._folder
         self._launch(
@@ -154,7 +154,7 @@ class Vswitchd:
         shown = str(self.control.call("dpif/show", limit_s=LIMIT_S))
         absent = [name for name, _ in self._ports if f" {name} " not in shown]
         if absent:
-            msg = f"{self.name}: ovs-vswitchd did not take the port {absent[0]}: {self._complained()}"
+            msg = f"{self.name}: ovs-vswitchd failed to add port {absent[0]}: {self._complained()}"
             raise HostRefusedError(msg, CURE)
         self._remove_files()
 
@@ -208,7 +208,7 @@ class Vswitchd:
     def _complained(self) -> str:
         size = os.lseek(self._complaints, 0, os.SEEK_END)
         lines = os.pread(self._complaints, size, 0).decode(errors="replace").splitlines()
-        return " / ".join(lines[-3:]) or "it did not complain"
+        return " / ".join(lines[-3:]) or "no error was logged"
 
     def _remove_files(self) -> None:
         remove, self._remove = self._remove, _nothing
@@ -251,7 +251,10 @@ class Vswitchd:
         answers = self._database.call("transact", _DATABASE, *operations, numbered, limit_s=LIMIT_S)
         for answer in answers:
             if answer is not None and "error" in answer:
-                msg = f"{self.name}: ovsdb-server refuses: {answer['error']}: {answer.get('details', '')}"
+                msg = (
+                    f"{self.name}: ovsdb-server rejected the transaction: {answer['error']}: "
+                    f"{answer.get('details', '')}"
+                )
                 raise HostRefusedError(msg, CURE)
 
     def _await_configured(self) -> None:
@@ -269,7 +272,10 @@ class Vswitchd:
         }
         answers: list[dict[str, Any]] = self._database.call("transact", _DATABASE, wait, limit_s=LIMIT_S + 1)
         if answers[0].get("error"):
-            msg = f"{self.name}: waited {LIMIT_S:g} s for ovs-vswitchd to follow its database; "
+            msg = (
+                f"{self.name}: timed out after {LIMIT_S:g} s waiting for ovs-vswitchd to apply its "
+                "configuration; "
+            )
             raise LabError(msg + self._complained())
 
 

@@ -44,7 +44,7 @@ class VxlanSwitch(WithoutTables):
         for number, (port, host) in enumerate(vxlan.endpoints):
             bridge, device = _FIRST_INDEX + 2 * number, _FIRST_INDEX + 2 * number + 1
             host_namespace, interface = interface_of(host, vxlan)
-            what = f"the end of {switch.name} at {host}"
+            what = f"create the VXLAN endpoint of {switch.name} on {host}"
             data = _settings(vxlan, interface)
             made = messages.new_device(device, f"vx{number}", switch.mtu, namespace, "vxlan", data)
             with inside(host_namespace), NetlinkSocket() as socket:
@@ -58,7 +58,7 @@ class VxlanSwitch(WithoutTables):
     def set_member(self, host: str, *, joined: bool) -> None:
         """Set a hypervisor's endpoint up or down, which joins or leaves the group. Raises RefusedError."""
         message = messages.set_link(self._devices[host], up=joined)
-        self._socket.request((message,), f"the end of {self.name} at {host}")
+        self._socket.request((message,), f"update the VXLAN endpoint of {self.name} on {host}")
 
 
 def _settings(vxlan: PlanVxlan, interface: int) -> messages.Attributes:

@@ -62,7 +62,7 @@ class NativePart:
                     self._hosted.program, self._loop, self._account, via=via, clock=self._clock
                 )
             except OSError as error:
-                self._fail(error, "Can't open its sockets")
+                self._fail(error, "Can't open sockets")
                 return
         for sock in (self._driver.sockets.own, self._driver.sockets.group):
             if sock is not None:

@@ -32,7 +32,7 @@ from multicast_harness.plan.types.model import Cast, PeerKind, Plan, PlanHost, P
 
 _LIMIT_S = 10.0
 _LEAST_PATIENCE_S = 0.1
-"""The maximum time that an unimpeded report takes from a host to its switch when the machine is busy."""
+"""The maximum time that an unimpeded report takes from a host to its switch on a busy system."""
 _CROWD = 30
 """More joins than this, flooded to as many ports, overflow the kernel's per-CPU queue of 1000 frames."""
 
@@ -73,7 +73,7 @@ class Joining:
         for host, stream in joins:
             self._traffic.join(host.name, stream)
         self._wait_for(
-            [one for one in joins if self._is_certain(*one)], self._is_known, "the switches to learn of"
+            [one for one in joins if self._is_certain(*one)], self._is_known, "the switches to learn"
         )
 
     def join_all(self) -> None:
@@ -85,9 +85,9 @@ class Joining:
             self._traffic.join(host.name, stream)
         joined = [join for join in self._joins if not self._traffic.is_refused(join[0].name, join[1])]
         certain = [join for join in joined if self._is_certain(*join)]
-        self._wait_for(certain, self._is_known, "the switches to learn of")
+        self._wait_for(certain, self._is_known, "the switches to learn")
         if len(self._joins) > _CROWD and not self._old_versions_asked():
-            self._wait_for(certain, self._is_reported, "the repeated reports of")
+            self._wait_for(certain, self._is_reported, "the hosts to repeat their reports for")
         self._give_time_to([join for join in joined if not self._is_certain(*join)])
         self._devices.keep_reports_from_nodes(False)
 
@@ -102,8 +102,10 @@ class Joining:
 
         def missing() -> str:
             host, stream = waiting[0]
-            count = f"{len(waiting)} memberships" if len(waiting) > 1 else "the membership"
-            return f"{what} {count}, first {host.name} on {host.port} of {host.switch} in {stream.group}"
+            count = f"{len(waiting)} memberships" if len(waiting) > 1 else "1 membership"
+            return (
+                f"{what} {count}, starting with {host.name} in {stream.group} on {host.port} of {host.switch}"
+            )
 
         self._loop.wait_for(all_done, _LIMIT_S + self.patience_s, missing)
 
@@ -120,15 +122,16 @@ class Joining:
         for host, stream in waiting:
             switch, _ = self._plan.place_of(host)
             why = (
-                "the node's firewall may keep its reports in"
+                "the node's firewall may be blocking its outgoing reports"
                 if host.firewall
-                else "it does not read the version in which the node reports"
+                else "the switch does not support the IGMP or MLD version of the node's reports"
                 if may_speak_too_new(self._plan.switch(switch), host, stream.group)
-                else "its table may be full, or the node names no sources where they are asked for"
+                else "the switch's group table may be full, or the node's reports may lack the required "
+                "source list"
                 if stream.source_specific
-                else "its table may be full"
+                else "the switch's group table may be full"
             )
-            text = f"{switch} has not learned that {host.name} is in {stream.group}: {why}"
+            text = f"{switch} has not learned that {host.name} is a member of {stream.group}: {why}"
             self._emit(Remark(at_s=self._clock.now(), text=text))
 
     # --- membership state ---------------------------------------------------------------------------------
@@ -137,7 +140,7 @@ class Joining:
         return learning(switch, host, stream, self._groups)
 
     def _is_certain(self, host: PlanHost, stream: PlanStream) -> bool:
-        """Return whether it is predictable for every switch if it will learn a membership."""
+        """Return whether the plan determines, for every switch, if it will learn a membership."""
         return not any(
             self._learning(switch, host, stream) is LearningChance.POSSIBLE for switch in self._plan.switches
         )

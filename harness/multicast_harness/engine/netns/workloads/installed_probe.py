@@ -84,8 +84,8 @@ class SystemPart:
     def _insist(self) -> None:
         if self._process is not None and self._process.status is None:
             text = (
-                f"waited {ENDS_WITHIN_S:g} s for {self._argv[0]} on {self._hosted.host} to end after SIGINT, "
-                "and killed it"
+                f"killed {self._argv[0]} on {self._hosted.host} because it did not exit within "
+                f"{ENDS_WITHIN_S:g} s of SIGINT"
             )
             self._emit(Remark(at_s=self._clock.now(), text=text))
             self._process.kill()

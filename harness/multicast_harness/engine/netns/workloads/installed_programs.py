@@ -29,10 +29,10 @@ def check_tools(plan: Plan) -> None:
         packages = {SETPRIV: "util-linux"} | dict.fromkeys(programs, installed.package)
         for program, package in packages.items():
             if find(program) is None:
-                missing = f"{program} is not installed, which {tool.name} runs (tool: system)"
+                missing = f"{tool.name} (tool: system) requires {program}, which is not installed"
                 raise HostError(missing, _cure(program, package))
         if installed.version and (lacking := installed.lacks(tool, _said(installed.version))):
-            raise HostError(f"{lacking}, which {tool.name} needs (tool: system)", "write tool: native")
+            raise HostError(f"{tool.name} (tool: system) cannot run: {lacking}", "set tool: native")
 
 
 def _said(argv: tuple[str, ...]) -> str:
@@ -57,7 +57,10 @@ def _said(argv: tuple[str, ...]) -> str:
 def _cure(program: str, package: str) -> str:
     if package:
         return f"apt-get install {package}"
-    return f"{program} is no longer packaged; write tool: native, which speaks the same protocol"
+    return (
+        f"{program} is no longer packaged; set tool: native to use the built-in implementation of the same "
+        "protocol"
+    )
 
 
 def command_line(

@@ -173,7 +173,7 @@ def _launch(argv: Sequence[str], output: int, errors: int) -> subprocess.Popen[b
         )
     except OSError as error:
         msg = f"{argv[0]} could not be started: {error.strerror}"
-        raise HostRefusedError(msg, cure_of(error.errno, f"install {argv[0]} anew")) from error
+        raise HostRefusedError(msg, cure_of(error.errno, f"reinstall {argv[0]}")) from error
 
 
 def _terminal() -> tuple[int, int]:

@@ -26,7 +26,7 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import Made, PlanTool
 
 _BINDS_WITHIN_S = 5.0
-"""How long an installed server may take to open its port on a busy machine."""
+"""How long an installed server may take to open its port on a busy host."""
 _KILLED_WITHIN_S = 1.0
 _LISTENS_ON_S = 1.5
 """How long after the end of the scenario mcfirst may take to notice that its time limit has expired."""

@@ -40,8 +40,8 @@ def test_no_two_ends_of_a_cable_have_one_index() -> None:
     [
         ([host("n1", "p1"), host("n2", "p1")], "port p1 of sw1 is used twice"),
         ([host("n1", "p9")], "port p9 of sw1 is used twice"),
-        ([host("n1", "p1", "sw7")], "sw7, which is no switch"),
-        ([host("n1", "p1"), host("n1", "p2")], "two devices of one name"),
+        ([host("n1", "p1", "sw7")], "sw7, which is not a switch"),
+        ([host("n1", "p1"), host("n1", "p2")], "two devices in the network have the same name"),
         ([host(f"n{n}", f"q{n}") for n in range(MAX_PORTS + 1)], "more than 1023 ports"),
     ],
 )

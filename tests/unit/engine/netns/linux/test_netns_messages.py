@@ -87,26 +87,26 @@ def test_a_querier_is_set_last_and_alone() -> None:
 
 
 def test_an_unknown_option_is_refused_with_the_known_ones() -> None:
-    with pytest.raises(ValueError, match=r"unknown option 'mcast_snoping'; known: .*mcast_snooping"):
+    with pytest.raises(ValueError, match=r"unknown option 'mcast_snoping'; valid options: .*mcast_snooping"):
         messages.bridge_options(2, {"mcast_snoping": 1})
 
 
 @pytest.mark.parametrize("name", ["sixteen-octets-x", "a" * 40])
 def test_a_name_that_is_too_long_is_refused(name: str) -> None:
-    with pytest.raises(ValueError, match="more than 15 characters"):
+    with pytest.raises(ValueError, match="longer than 15 characters"):
         messages.name_field(name)
 
 
 def test_a_mac_address_is_six_octets() -> None:
     assert messages.mac_field("02:00:5e:00:53:01") == bytes.fromhex("02005e005301")
-    with pytest.raises(ValueError, match="no MAC address"):
+    with pytest.raises(ValueError, match="not a valid MAC address"):
         messages.mac_field("02:00:5e")
 
 
 def test_a_template_whose_field_is_ambiguous_is_refused() -> None:
-    with pytest.raises(AssertionError, match="field a is 2 times"):
+    with pytest.raises(AssertionError, match=r"field a must occur once .* occurs 2 times"):
         Template(b"xAAxAA", {"a": b"AA"})
-    with pytest.raises(ValueError, match="longer or shorter"):
+    with pytest.raises(ValueError, match="does not match the length of its field"):
         Template(b"xAAx", {"a": b"AA"}).stamp(a=b"B")
 
 

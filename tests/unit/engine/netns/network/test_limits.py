@@ -63,13 +63,13 @@ def test_the_defaults_hold_at_a_hundred_times_the_speed(refused):
 def test_a_kernel_bridge_cannot_query_more_often_than_once_a_second(refused):
     assert refused("profile: linux-bridge, querier: on", speed=31) == ()
     (text,) = refused("profile: linux-bridge, querier: on", speed=40)
-    assert text.startswith("sw1: startup query interval 31.25 s at speed 40 is 0.781 s")
+    assert text.startswith("sw1: the startup query interval of 31.25 s becomes 0.781 s at speed 40")
     assert "use speed 31" in text
 
 
 def test_the_response_time_on_the_wire_has_a_least_value(refused):
     texts = refused("profile: class-c, querier: {max_response: 5s}", speed=100)
-    assert [text for text in texts if "max response time 5 s" in text and "use speed 50 or less" in text]
+    assert [text for text in texts if "max response time of 5 s" in text and "use speed 50 or less" in text]
 
 
 def test_hosts_cannot_repeat_reports_faster_than_their_clock_ticks(refused):
@@ -86,33 +86,37 @@ def test_leaves_need_their_queries_on_the_wire_unless_they_are_fast(refused):
 
 def test_more_traffic_than_one_process_accounts_is_refused(refused):
     (text,) = refused("profile: class-d", speed=100, nodes=50, senders="all", rate="10/s")
-    assert "deliveries a real second" in text
-    assert "lower the rate" in text
+    assert "datagrams per second of real time" in text
+    assert "reduce the rate" in text
 
 
 def test_a_bridge_has_at_most_1023_ports(refused):
     (text,) = refused("profile: class-d", nodes=1024)
-    assert text.startswith("sw1: 1024 ports")
+    assert text.startswith("sw1 has 1024 ports")
 
 
 def test_a_lab_has_at_most_5000_hosts(refused):
     found = refused("profile: class-d", nodes=5001, rate="1/m")
-    assert any(text.startswith("5001 nodes and routers; at most 5000 fit into one lab") for text in found)
+    assert any(
+        text.startswith("the scenario has 5001 nodes and routers, but a lab supports at most 5000")
+        for text in found
+    )
 
 
 def test_what_the_kernels_bridge_cannot_be_told_is_refused(refused):
     (text,) = refused("profile: linux-bridge, querier: {version: 1}")
-    assert "version 2 or 3" in text
+    assert "versions 2 and 3" in text
     for rule in ("flood", "router-ports", "drop"):
         (text,) = refused(f"profile: linux-bridge, unregistered: {rule}")
-        assert "floods until it knows a querier" in text
+        assert "floods multicast until it detects a querier" in text
 
 
 def test_a_querier_must_be_able_to_listen_first(refused):
     switch = "profile: class-c, querier: {start_delay: 1s}"
     assert refused(switch, speed=10) == ()
     (text,) = refused(switch, speed=50)
-    assert text.startswith("sw1: start delay 1 s at speed 50 is 0.02 s") and "speed 20 or less" in text
+    assert text.startswith("sw1: the start delay of 1 s becomes 0.02 s at speed 50")
+    assert "speed 20 or less" in text
 
 
 def test_settings_that_the_kernels_bridge_lacks_are_refused_together(refused):
@@ -121,8 +125,9 @@ def test_settings_that_the_kernels_bridge_lacks_are_refused_together(refused):
         steps="{at: 1s, set: {switch: sw1, most_groups: 0}}",
     )
     assert text == (
-        "sw1: the kernel's bridge cannot be told lookup, report_suppression, most_groups: 0, start_delay; "
-        "with emulated: on it can"
+        "sw1: the Linux bridge does not support setting "
+        "lookup, report_suppression, most_groups: 0, start_delay; "
+        "set emulated: on to use an emulated switch instead"
     )
     assert refused("profile: linux-bridge, most_groups: 16, source_filtering: on, fast_leave_ports: p1") == ()
     own = "static_groups: {239.1.1.1: p1}, no_unregistered_ports: p1"
@@ -130,15 +135,15 @@ def test_settings_that_the_kernels_bridge_lacks_are_refused_together(refused):
     (text,) = refused(
         "profile: linux-bridge, newest_version: 2, refused_groups: {239.1.1.1: p1}, storm_control: 1/s"
     )
-    assert "cannot be told newest_version, refused_groups, storm_control; with emulated: on it can" in text
+    assert "does not support setting newest_version, refused_groups, storm_control; set emulated: on" in text
 
 
 def test_a_querier_with_a_fault_is_none_of_the_kernels_bridge(refused):
     faults = "yields: off, router_alert: off, ignores_queries: ttl"
     (text,) = refused(f"profile: linux-bridge, querier: {{{faults}}}")
     assert text == (
-        "sw1: the kernel's bridge cannot be told yields, router_alert, ignores_queries; "
-        "with emulated: on it can"
+        "sw1: the Linux bridge does not support setting yields, router_alert, ignores_queries; "
+        "set emulated: on to use an emulated switch instead"
     )
     assert refused(f"profile: linux-bridge, emulated: on, querier: {{{faults}}}") == ()
 
@@ -147,7 +152,7 @@ def test_forged_packets_must_survive_the_division(refused):
     step = "{at: 1s, forge: {node: n1, query: {max_response: 5s}}}"
     assert refused("profile: class-c", speed=10, steps=step) == ()
     (told,) = refused("profile: class-c", speed=100, steps=step)
-    assert told.startswith("a forged query of n1: max response time 5 s at speed 100 is 0.05 s")
+    assert told.startswith("forged query from n1: the max response time of 5 s becomes 0.05 s at speed 100")
     assert told.endswith("use speed 50 or less")
 
 
@@ -155,21 +160,27 @@ def test_a_hello_counts_whole_seconds(refused):
     step = "{at: 1s, forge: {node: n1, pim_hello: {hold: 105s}}}"
     assert refused("profile: class-c", speed=10, steps=step.replace("105s", "110s")) == ()
     (told,) = refused("profile: class-c", speed=10, steps=step)
-    assert told.startswith("a forged hello of n1: hold time 105 s at speed 10 is 10.5 s")
-    assert told.endswith("PIM counts whole seconds; use 110s, or speed 1")
+    assert told.startswith("forged PIM hello from n1: the hold time of 105 s becomes 10.5 s at speed 10")
+    assert told.endswith("PIM encodes it in whole seconds; use 110s, or speed 1")
 
 
 def test_the_timers_of_mld_have_floors_of_their_own(refused):
     mld = "profile: class-c, mld: {snooping: on, querier: {max_response: 3s}, membership_interval: 3s}"
     assert refused(mld, speed=50) == ()
     texts = refused(mld, speed=100)
-    assert any(text.startswith("sw1: MLD membership interval 3 s at speed 100") for text in texts)
+    assert any(
+        text.startswith("sw1: the MLD membership interval of 3 s becomes 0.03 s at speed 100")
+        for text in texts
+    )
     fast = "profile: class-c, mld: {snooping: on, querier: {version: 2, max_response: 1s}}"
     (text,) = refused(fast, speed=100)
-    assert text.startswith("sw1: MLD max response time 1 s at speed 100 is 0.01 s, under the 0.02 s")
+    assert text.startswith(
+        "sw1: the MLD max response time of 1 s becomes 0.01 s at speed 100, "
+        "which is below the minimum of 0.02 s"
+    )
 
 
 def test_an_ipv6_socket_names_no_more_than_64_sources(refused):
     assert refused("profile: class-d", nodes=64, senders="all", group="ff3e::8000:1", ssm="on") == ()
     (text,) = refused("profile: class-d", nodes=65, senders="all", group="ff3e::8000:1", ssm="on")
-    assert text.startswith("one: an IPv6 socket may name 64 sources")
+    assert text.startswith("one has 65 senders, but an IPv6 socket can join at most 64 sources")

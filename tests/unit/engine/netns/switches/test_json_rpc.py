@@ -109,7 +109,7 @@ def test_the_daemons_own_question_is_answered(tmp_path: Path) -> None:
 
 
 def test_a_refusal_names_the_daemon_and_the_method(tmp_path: Path) -> None:
-    said = "the daemon refuses mdb/show: no such bridge"
+    said = "the daemon rejected mdb/show: no such bridge"
     with (
         daemon(tmp_path, lambda accepted: answer(accepted, error="no such bridge")) as client,
         pytest.raises(LabError, match=said),
@@ -125,7 +125,7 @@ def test_a_silent_daemon_is_waited_for_up_to_the_limit(tmp_path: Path) -> None:
         done.wait(LIMIT_S)
 
     with daemon(tmp_path, serve) as client:
-        with pytest.raises(LabError, match=r"waited 0\.05 s for the daemon to answer x"):
+        with pytest.raises(LabError, match=r"timed out after 0\.05 s waiting for the daemon to respond to x"):
             client.call("x", limit_s=0.05)
         done.set()
 
@@ -134,11 +134,13 @@ def test_a_daemon_that_ends_is_gone(tmp_path: Path) -> None:
     def serve(accepted: socket.socket) -> None:
         accepted.recv(1000)
 
-    said = "the daemon is gone: it closed the connection"
+    said = "lost the connection to the daemon: connection closed by peer"
     with daemon(tmp_path, serve) as client, pytest.raises(LabError, match=said):
         client.call("x", limit_s=LIMIT_S)
 
 
 def test_a_daemon_that_never_listens(tmp_path: Path) -> None:
-    with pytest.raises(LabError, match=r"waited 0\.01 s for the daemon to listen: No such file"):
+    with pytest.raises(
+        LabError, match=r"after 0\.01 s waiting for the daemon to accept connections: No such file"
+    ):
         JsonRpc(tmp_path / "none.sock", "the daemon", 0.01)

@@ -73,5 +73,5 @@ def test_a_missing_program_names_its_package_and_the_way_round(monkeypatch: pyte
     first = replace(emulated.switches[0], data_plane=DataPlane.OPENVSWITCH)
     with pytest.raises(HostError) as caught:
         vswitchd.check_tools(replace(emulated, switches=(first, *emulated.switches[1:])))
-    assert f"{first.name} runs" in caught.value.missing
-    assert caught.value.cure == "apt-get install openvswitch-switch; or write emulated: on at the switch"
+    assert f"{first.name} is a native Open vSwitch and requires" in caught.value.missing
+    assert caught.value.cure == "apt-get install openvswitch-switch, or set emulated: on for the switch"

@@ -78,7 +78,7 @@ def test_command_lines(plan, settings, role, words):
         ("asmping", ASKING | {"kind": PlanAsmping}, "apt-get install ssmping"),
         ("ssmpingd", ASKING | {"kind": PlanAsmping}, "apt-get install ssmping"),
         ("setpriv", {"kind": PlanMcfirst, "port": 5405}, "apt-get install util-linux"),
-        ("omping", {}, "write tool: native"),
+        ("omping", {}, "set tool: native"),
     ],
 )
 def test_a_missing_program_is_named_with_its_cure(plan, monkeypatch, missing, settings, cure):
@@ -87,7 +87,7 @@ def test_a_missing_program_is_named_with_its_cure(plan, monkeypatch, missing, se
     )
     with pytest.raises(HostError) as caught:
         check_tools(replace(plan, tools=(tool(**settings),)))
-    assert caught.value.missing == f"{missing} is not installed, which probe runs (tool: system)"
+    assert caught.value.missing == f"probe (tool: system) requires {missing}, which is not installed"
     assert cure in caught.value.cure
 
 
@@ -108,8 +108,12 @@ echo "Built-in features: {features}"
     [
         ("dbus systemd xmlconf snmp", Transport.UDP, ""),
         ("systemd without_udpu", Transport.KNET, ""),
-        ("systemd without_udpu", Transport.UDP, "the installed corosync is built without transport udp"),
-        ("systemd without_udpu", Transport.UDPU, "the installed corosync is built without transport udpu"),
+        ("systemd without_udpu", Transport.UDP, "the installed corosync was built without the udp transport"),
+        (
+            "systemd without_udpu",
+            Transport.UDPU,
+            "the installed corosync was built without the udpu transport",
+        ),
     ],
 )
 def test_a_corosync_for_kronosnet_alone_is_told_before_the_lab(
@@ -125,5 +129,5 @@ def test_a_corosync_for_kronosnet_alone_is_told_before_the_lab(
         return
     with pytest.raises(HostError) as caught:
         check_tools(ring)
-    assert caught.value.missing == f"{lacking}, which probe needs (tool: system)"
-    assert caught.value.cure == "write tool: native"
+    assert caught.value.missing == f"probe (tool: system) cannot run: {lacking}"
+    assert caught.value.cure == "set tool: native"
