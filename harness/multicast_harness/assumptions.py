@@ -8,10 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from enum import StrEnum
+from enum import Enum, StrEnum, auto
 
 MAX_SHOWN = 6
 """The number of assumptions that a summary prints. A longer list would hide the important ones."""
+
+SHARED_QUERIER_STATE = "share one querier state"
+"""The phrase that identifies the assumption about a snooping Linux bridge with several VLANs.
+
+``mcast import`` writes it into a scenario file, where ``mcast fix`` looks for it.
+"""
 
 
 class AssumptionKind(StrEnum):
@@ -27,6 +33,15 @@ class AssumptionKind(StrEnum):
     """A line or file was not understood, and no rule shows that it is irrelevant."""
     VENDOR_DEFAULT = "vendor-default"
     """The outcome depends on a platform default that has not been verified."""
+
+
+class AssumptionTopic(Enum):
+    """A subject that code needs to recognise in the assumptions of a draft, whatever their wording."""
+
+    MULTICAST_CONTROL = auto()
+    """A filter, querier or IGMP setting that can turn a change of snooping or queriers into an outage."""
+    VXLAN = auto()
+    """An overlay, which can carry the cluster's traffic across routers."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,6 +63,18 @@ class Assumption:
         """Return ``file:line``, or only the file name if the assumption has no line."""
         return f"{self.file}:{self.line}" if self.line else self.file
 
+    def with_topic(self, topic: AssumptionTopic | None) -> Assumption:
+        """Return a copy that has a topic, or this assumption if ``topic`` is None."""
+        if topic is None:
+            return self
+        return _AssumptionWithTopic(
+            kind=self.kind, file=self.file, line=self.line, reason=self.reason, text=self.text, topic=topic
+        )
+
+    def has_topic(self, topic: AssumptionTopic) -> bool:
+        """Return whether the importer gave this assumption a topic. Scenario files do not store topics."""
+        return isinstance(self, _AssumptionWithTopic) and self.topic is topic
+
     def as_data(self) -> dict[str, str | int]:
         """Return the assumption as it appears in JSON output and in scenario files."""
         data: dict[str, str | int] = {"kind": self.kind.value, "file": self.file, "line": self.line}
@@ -57,6 +84,13 @@ class Assumption:
         return (
             f"{self.location}: {self.text}: {self.reason}" if self.text else f"{self.location}: {self.reason}"
         )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _AssumptionWithTopic(Assumption):
+    """An assumption of a draft. It is a subclass because plans serialise every field of ``Assumption``."""
+
+    topic: AssumptionTopic
 
 
 def summarize(assumptions: Iterable[Assumption], *, limit: int | None = MAX_SHOWN) -> Iterator[str]:

@@ -11,8 +11,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Clause, Fate, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import Clause, Fate, Ledger, topic_of_keyword
 from multicast_harness.ingest.configs.base.model import Device, Groups, Settings, State
 
 _FREE_TEXT = re.compile(r"(?:^| )(?:description|name|port-name|comment|hostname|sysname)[ =].*")
@@ -66,8 +67,10 @@ class _Setting:
     """A pattern that finds the lines with this setting, on any platform."""
     feature: str
     impact: Impact = Impact.UNMODELLED
+    topic: AssumptionTopic | None = None
 
 
+_CONTROL = AssumptionTopic.MULTICAST_CONTROL
 _LEAVE_TIMERS = _Setting(r"last-?(?:member|listener)|leave-wait", "leave timing", Impact.ON_CHANGE)
 _RESTART = _Setting(r"restart", "querying after a restart", Impact.ON_CHANGE)
 UNMODELLED = {
@@ -84,15 +87,17 @@ UNMODELLED = {
     "fast_leave": _Setting(r"fast-leave(?!=no)|prompt-leave", "fast leave on a single port"),
     "forced_fast_leave_ports": _Setting(r"forced-?fastleave", "forced fast leave"),
     "forward_ports": _Setting(r"(?:igmp|mld|snooping) forward", "unconditional forwarding to a port"),
-    "blocked_ports": _Setting(r"blocked", "blocking multicast on a port"),
+    "blocked_ports": _Setting(r"blocked", "blocking multicast on a port", topic=_CONTROL),
     "fast_learn": _Setting(r"fastlearn", "fast learning", Impact.ON_CHANGE),
     "fast_convergence": _Setting(r"fast-convergence", "fast convergence", Impact.ON_CHANGE),
     "max_groups": _Setting(r"max-groups|group-limit", "the group limit"),
-    "proxy": _Setting(r"proxy(?!-arp)", "the IGMP proxy"),
+    "proxy": _Setting(r"proxy(?!-arp)", "the IGMP proxy", topic=_CONTROL),
     "report_flooding": _Setting(
         r"report-flooding|flood-report|igmp-plus", "report flooding", Impact.ON_CHANGE
     ),
-    "exclude_router_ports": _Setting(r"exclude-mrouter|igmp-plus", "blocking multicast on router ports"),
+    "exclude_router_ports": _Setting(
+        r"exclude-mrouter|igmp-plus", "blocking multicast on router ports", topic=_CONTROL
+    ),
     "tracking": _Setting(r"tracking", "explicit host tracking", Impact.ON_CHANGE),
     "robustness": _Setting(r"robust\S* (?!2$)", "the robustness variable of snooping"),
     "max_response": _Setting(r"maxresponse", "the response time of snooping"),
@@ -105,7 +110,9 @@ UNMODELLED = {
         r"send-query enable", "querying after a topology change", Impact.ON_CHANGE
     ),
     "router": _Setting(r"multicast-router=disabled", "disabling router port discovery"),
-    "flood_unknown": _Setting(r"unknown-multicast-flood=no", "blocking unknown multicast on a port"),
+    "flood_unknown": _Setting(
+        r"unknown-multicast-flood=no", "blocking unknown multicast on a port", topic=_CONTROL
+    ),
     "mtu": _Setting(r"^mtu=\d", "the MTU of the bridge interface", Impact.ON_CHANGE),
     "last_member_interval": _LEAVE_TIMERS,
     "last_member_interval_ms": _LEAVE_TIMERS,
@@ -125,7 +132,8 @@ def report_unmodelled(device: Device, ledger: Ledger) -> None:
     for key in keys:
         setting = UNMODELLED.get(key.removeprefix("no_"))
         if setting is None:
-            setting = _Setting(re.escape(key).replace("_", "[-_ ]?"), f'the setting "{key}"')
+            pattern = re.escape(key).replace("_", "[-_ ]?")
+            setting = _Setting(pattern, f'the setting "{key}"', topic=topic_of_keyword(key))
         syntax = re.compile(setting.syntax, re.IGNORECASE)
         lines = [line for line in used if any(_sets(clause, syntax) for clause in ledger.clauses(line))]
         if not lines and key not in UNMODELLED:
@@ -136,6 +144,7 @@ def report_unmodelled(device: Device, ledger: Ledger) -> None:
             is_shared = len(ledger.clauses(line)) > 1  # the line's other settings are still used
             if impact is Impact.UNMODELLED or (not is_shared and ledger.fate(line) is Fate.USED):
                 ledger.assess(line, impact, f"{setting.feature} is not modelled")
+                ledger.set_topic(line, setting.topic)
 
 
 def _sets(clause: Clause, syntax: re.Pattern[str]) -> bool:

@@ -13,12 +13,13 @@ from typing import Any
 
 from multicast_harness.ingest.draft._cluster_text import without_secrets
 from multicast_harness.ingest.draft._yaml_edit import normalized
-from multicast_harness.ingest.draft.model import Draft, DraftLink, DraftNode
+from multicast_harness.ingest.draft.model import GUESSED_BOND_MEMBERS, NO_CLUSTER, Draft, DraftLink, DraftNode
+from multicast_harness.ingest.draft.rule_listings import UNSUPPORTED_RULE
 from multicast_harness.ingest.draft.text import _OF_HOSTS, _flow, _link_data, _node_data
 
 Data = Mapping[str, Any]
-NO_CLUSTER = "no cluster configuration"
-"""The start of the reason of the assumption that generic traffic stands in for the cluster's."""
+_FORMER_UNSUPPORTED_RULE = "# not known here:"
+"""Earlier releases wrote this marker in place of ``UNSUPPORTED_RULE``."""
 _LACKS_CLUSTER = "the input has a cluster, but the traffic of the scenario does not"
 _UNSET = "nothing"
 
@@ -143,7 +144,7 @@ def is_placed(draft: Draft, node: DraftNode) -> bool:
 
 
 def _is_guess(why: str) -> bool:
-    return not why or why.endswith("is a guess")
+    return not why or why.endswith(GUESSED_BOND_MEMBERS)
 
 
 def _placement(network: Data, written: Data, node: DraftNode, places: frozenset[str], draft: Draft) -> str:
@@ -226,4 +227,7 @@ def _names(names: Collection[str]) -> str:
 
 
 def _rules(firewall: Data) -> dict[str, list[str]]:
-    return {tool: " ".join(map(str, items(rules))).split() for tool, rules in firewall.items()}
+    texts = {tool: " ".join(map(str, items(rules))) for tool, rules in firewall.items()}
+    return {
+        tool: text.replace(_FORMER_UNSUPPORTED_RULE, UNSUPPORTED_RULE).split() for tool, text in texts.items()
+    }

@@ -12,15 +12,14 @@ from multicast_harness.ingest.draft._port_usage import SPARE, interfaces
 from multicast_harness.ingest.draft._site import Site
 from multicast_harness.ingest.draft.attachment_points import doubt
 from multicast_harness.ingest.draft.bonds import bond
-from multicast_harness.ingest.draft.cabling import unclaimed
+from multicast_harness.ingest.draft.cabling import unclaimed_sources
 from multicast_harness.ingest.draft.evidence import Neighbour
-from multicast_harness.ingest.draft.model import DraftNode
+from multicast_harness.ingest.draft.model import GUESSED_BOND_MEMBERS, GUESSED_VLAN, NO_CLUSTER, DraftNode
 from multicast_harness.ingest.draft.names import speaks_of
 from multicast_harness.ingest.draft.switch_settings import of_vlan
 from multicast_harness.ingest.draft.uplinks import is_host
 
 _GUESS = AssumptionKind.GUESS
-_GUESSED_VLAN = "a guess: "
 
 
 def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Iterator[Assumption]:
@@ -34,13 +33,13 @@ def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Itera
         yield _in_file(cluster or site.files[0], _GUESS, reason)
         return
     first = next(iter(site.switches))
-    if why_vlan.startswith(_GUESSED_VLAN):
+    if why_vlan.startswith(GUESSED_VLAN):
         reason = (
-            f"VLAN {site.vlan} is assumed to be the cluster's, because {why_vlan.removeprefix(_GUESSED_VLAN)}"
+            f"VLAN {site.vlan} is assumed to be the cluster's, because {why_vlan.removeprefix(GUESSED_VLAN)}"
         )
         yield site.assume(_GUESS, reason, first, f"vlan {site.vlan}")
     if cluster is None:
-        reason = "no cluster configuration was given, so a generic multicast stream replaces its traffic"
+        reason = f"{NO_CLUSTER} was given, so a generic multicast stream replaces its traffic"
         yield site.assume(AssumptionKind.STAND_IN, reason, first)
     for node in site.nodes:
         yield from _node(site, node, cluster)
@@ -50,8 +49,7 @@ def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Itera
                 f"no description or neighbour table confirms the link between {' and '.join(link.between)}"
             )
             yield site.assume(_GUESS, reason, link.between[1])
-    for remark in unclaimed(site.devices, neighbours):
-        source = next(neighbour.source for neighbour in neighbours if remark.startswith(neighbour.source))
+    for source in unclaimed_sources(site.devices, neighbours):
         reason = "the table is ignored because its switch is unknown; name the file after the switch"
         yield Assumption(kind=AssumptionKind.NOT_PARSED, file=source, reason=reason)
     if not site.has_guesses and not _has_querier(site):
@@ -97,7 +95,7 @@ def _node(site: Site, node: DraftNode, cluster: Configuration | None) -> Iterato
         if bonded.as_one:
             reason = f"the multi-chassis LAG is replaced by a LAG to {bonded.as_one[0]}"
             yield site.assume(AssumptionKind.STAND_IN, reason, places[0].switch, port.name if port else "")
-        if "guess" in bonded.why:
+        if bonded.why.endswith(GUESSED_BOND_MEMBERS):
             reasons.append(f"the switch ports of some bond members of {node.name} are unknown")
     elif len({id(place.lag or place.port) for place in places}) > 1:
         reasons.append(f"several ports lead to {node.name} in this VLAN, and only the first one is used")

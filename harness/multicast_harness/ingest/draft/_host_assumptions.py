@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import IPv4Interface
 
-from multicast_harness.assumptions import Assumption, AssumptionKind
+from multicast_harness.assumptions import SHARED_QUERIER_STATE, Assumption, AssumptionKind, AssumptionTopic
 from multicast_harness.ingest.configs.base.model import (
     USUAL_MTU,
     Bridge,
@@ -28,6 +28,7 @@ from multicast_harness.ingest.draft.mtus import _of as _interface_mtu
 from multicast_harness.ingest.draft.uplinks import Uplink, is_in
 
 _NOT_MODELLED, _STAND_IN, _GUESS = AssumptionKind.NOT_MODELLED, AssumptionKind.STAND_IN, AssumptionKind.GUESS
+_CONTROL = AssumptionTopic.MULTICAST_CONTROL
 _ADDRESS = r"addr(?:ess(?:es)?)?\d*\b|netmask|prefix|\d\.\d+/\d"
 _MEMBERS = r"ports|slaves|bonds|interfaces|addif|master|controller|(?:bridge|bond) ?="
 _VLAN_AWARE = r"vlan.?(?:aware|filtering)"
@@ -167,9 +168,9 @@ def _tagged_snooping(path: HostPath, bridge: Bridge, *, is_on_trunk: bool) -> It
     if bridge.vlan_aware and bridge.settings.get("vlan_snooping"):
         return  # reported as a setting; each VLAN then has its own querier state
     reason = (
-        f"{name} snoops and carries VLAN tags, but is modelled as one untagged bridge; its VLANs share one "
-        "querier state, so a querier in one VLAN (including one added as a fix) can stop multicast in the "
-        "other VLANs"
+        f"{name} snoops and carries VLAN tags, but is modelled as one untagged bridge; its VLANs "
+        f"{SHARED_QUERIER_STATE}, so a querier in one VLAN (including one added as a fix) can stop multicast "
+        "in the other VLANs"
     )
     own_tags = [layer for layer in path.above(name) if path.tags((layer,))]
     if bridge.vlan_aware or not on_top:
@@ -181,14 +182,14 @@ def _tagged_snooping(path: HostPath, bridge: Bridge, *, is_on_trunk: bool) -> It
             f"the querier of {name} is modelled in VLAN {tags[0]}, but its queries are untagged and do not "
             f"reach that VLAN, so it can stop multicast in VLAN {tags[0]} instead of sustaining it"
         )
-        yield path.assume(_NOT_MODELLED, reason, name, _QUERIER)
+        yield path.assume(_NOT_MODELLED, reason, name, _QUERIER).with_topic(_CONTROL)
 
 
 def _querier_address(path: HostPath, node: DraftNode, bridge: Bridge) -> Iterator[Assumption]:
     uses_address = bridge.querier is State.ENABLED and bridge.settings.get("query_use_ifaddr")
     if uses_address and bridge.address.partition("/")[0] != node.address:
         reason = f"the querier of {bridge.name} is modelled with the node's address, which the bridge lacks"
-        yield path.assume(_GUESS, reason, bridge.name, "ifaddr")
+        yield path.assume(_GUESS, reason, bridge.name, "ifaddr").with_topic(_CONTROL)
 
 
 def _table_entries(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
@@ -218,7 +219,8 @@ def _vlan_filter(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
                 f"{port.name} does not pass {frames} unchanged, but VLAN filtering on hosts is not modelled"
             )
             owner = port.name if path.lines(port.name, _PORT_VLANS) else bridge.name
-            yield from path.assume_all(_NOT_MODELLED, reason, owner, _PORT_VLANS)
+            for assumption in path.assume_all(_NOT_MODELLED, reason, owner, _PORT_VLANS):
+                yield assumption.with_topic(_CONTROL)
     own_vlans = vlan_list(str(bridge.settings.get("vlans", ""))) or ()
     if tag is not None and not is_ovs and not is_ifupdown and (tag not in own_vlans or tag == own_vlan):
         reason = f"{bridge.name} itself is not a tagged member of VLAN {tag}, which is not modelled"
@@ -282,7 +284,8 @@ def _tunnels(path: HostPath) -> Iterator[Assumption]:
         if name in path.device.tunnels:
             reason = f"the VXLAN tunnel {name} and its underlay network are modelled as a plain link"
             pattern = r"vxlan|\b(?:vni|id|local|remote|group|link|parent|options) ?[=:]"
-            yield from path.assume_all(_STAND_IN, reason, name, pattern)
+            for assumption in path.assume_all(_STAND_IN, reason, name, pattern):
+                yield assumption.with_topic(AssumptionTopic.VXLAN)
 
 
 def _mtus(path: HostPath, node: DraftNode) -> Iterator[Assumption]:

@@ -10,7 +10,7 @@ from functools import cached_property
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest.configs.base.line_coverage import Fate
 from multicast_harness.ingest.configs.base.model import Bridge, Device, VlanInterface
-from multicast_harness.ingest.configs.linux._decisions import UNKNOWN_COMMAND, UNKNOWN_TEXT
+from multicast_harness.ingest.configs.linux._decisions import OTHER_HOST, UNKNOWN_COMMAND, UNKNOWN_TEXT
 from multicast_harness.ingest.configs.linux.links import OVS
 from multicast_harness.ingest.draft._redaction import redacted_lines
 from multicast_harness.ingest.draft.uplinks import Uplink
@@ -90,7 +90,7 @@ class HostPath:
             if fate is not Fate.NOT_UNDERSTOOD or (subjects and not any(map(self.includes, subjects))):
                 previous = previous if fate is Fate.WITHOUT_INFLUENCE else ""
                 continue
-            if note != UNKNOWN_TEXT and not note.startswith("of another host"):
+            if note != UNKNOWN_TEXT and not note.startswith(OTHER_HOST):
                 yield self._at(line, AssumptionKind.NOT_PARSED, note or "this line was not understood")
             elif note != previous:  # Pasted text can be long and can contain anything, so it is not quoted.
                 source = self._ledger.source

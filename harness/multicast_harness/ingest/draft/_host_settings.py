@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import fields, replace
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
+from multicast_harness.ingest.configs.base.line_coverage import topic_of_keyword
 from multicast_harness.ingest.configs.base.model import (
     Bridge,
     Port,
@@ -178,4 +179,6 @@ def _unknown_fields(
 def _not_modelled(path: HostPath, interface: str, key: str) -> Assumption:
     reason = _REASONS.get(key, f"the {key} setting of {{}} is not modelled").format(interface)
     pattern = _SPELLINGS.get(key, key.replace("_", ".?"))
-    return path.assume(AssumptionKind.NOT_MODELLED, reason, interface, pattern)
+    return path.assume(AssumptionKind.NOT_MODELLED, reason, interface, pattern).with_topic(
+        topic_of_keyword(key)
+    )

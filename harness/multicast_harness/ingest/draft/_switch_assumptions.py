@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import combinations
 
-from multicast_harness.assumptions import Assumption, AssumptionKind
+from multicast_harness.assumptions import Assumption, AssumptionKind, AssumptionTopic
 from multicast_harness.ingest.configs._unmodelled import PER_PORT
 from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger, vlan_subject
 from multicast_harness.ingest.configs.base.model import Device, Port, Routed, State
@@ -19,6 +19,7 @@ from multicast_harness.ingest.draft.switch_settings import of_vlan
 from multicast_harness.ingest.outputs.base.text import Line
 
 _NOT_MODELLED = AssumptionKind.NOT_MODELLED
+_CONTROL = AssumptionTopic.MULTICAST_CONTROL
 _SHUTDOWN = r"^shutdown|(?:^| )disabled?(?:$|=yes)"
 _BLOCKS_UPLINK = (
     r"^(?!no |undo ).*(?:bpdu-?(?:guard|protection|filter)(?! disable|=no)|guard root|root-guard)"
@@ -125,10 +126,11 @@ def _multicast(site: Site, switch: str) -> Iterator[Assumption]:
     if querier and not has_own_address:
         if interface is not None and interface.is_down:
             reason = f"the querier of {switch} is assumed to work although {interface.name} is shut down"
-            yield site.assume(_NOT_MODELLED, reason, switch, subject, _SHUTDOWN)
+            yield site.assume(_NOT_MODELLED, reason, switch, subject, _SHUTDOWN).with_topic(_CONTROL)
         elif not _has_address(device) and not device.bridges:
             reason = f"the querier of {switch} is assumed to work although the file gives it no address"
-            yield site.assume(AssumptionKind.GUESS, reason, switch, "", "querier|multicast active")
+            guess = site.assume(AssumptionKind.GUESS, reason, switch, "", "querier|multicast active")
+            yield guess.with_topic(_CONTROL)
     yield from _static_entries(site, switch)
 
 
@@ -183,7 +185,7 @@ def _ignored_lines(site: Site, switch: str, peers: dict[str, str]) -> Iterator[A
             line=line.number,
             text=quote(redacted[line.number]),
             reason=note or "the line was not understood",
-        )
+        ).with_topic(ledger.topic(line))
 
 
 def _rank(ledger: Ledger, line: Line) -> int:

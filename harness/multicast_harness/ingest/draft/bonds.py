@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from multicast_harness.ingest.configs.base.model import Port
 from multicast_harness.ingest.draft.attachment_points import Place
-from multicast_harness.ingest.draft.model import Written
+from multicast_harness.ingest.draft.model import GUESSED_BOND_MEMBERS, Written
 from multicast_harness.ingest.draft.names import speaks_of
 from multicast_harness.ingest.draft.uplinks import Uplink
 from multicast_harness.net.protocols.link_aggregation import HashPolicy
@@ -76,7 +76,7 @@ def bond(name: str, way: Uplink | None, places: Sequence[Place], guesses: Sequen
     cables = tuple(sorted(cables, key=lambda one: _rank(members, one.interface)))[:count]
     whys = [one.place.why for one in cables]
     if 0 < len(cables) < count:
-        whys.append("where the others end is a guess")
+        whys.append(GUESSED_BOND_MEMBERS)
     ends = _ends(members, cables, guesses, count)
     remarks = [] if own is None else list(_at_odds(f"{own.name} of {name}", mode, cables))
     as_one = tuple(sorted(set(ends))) if mode in _BY_HASH and len(set(ends)) > 1 else ()

@@ -66,12 +66,18 @@ def cabling(
 
 def unclaimed(devices: Mapping[str, Device], neighbours: Sequence[Neighbour]) -> Iterator[str]:
     """Yield a remark for each file whose neighbour table cannot be attributed to a device."""
+    for source in unclaimed_sources(devices, neighbours):
+        yield f"the neighbour table in {source} does not identify its switch; name the file after the switch"
+
+
+def unclaimed_sources(devices: Mapping[str, Device], neighbours: Sequence[Neighbour]) -> Iterator[str]:
+    """Yield each file whose neighbour table cannot be attributed to a device."""
     sources = dict.fromkeys(one.source for one in neighbours if not one.host)
     for source in sources:
         if not whose("", source, devices) and not any(
             called(one.name, devices) for one in neighbours if one.source == source
         ):
-            yield f"{source} does not say whose neighbours it lists: name the file after the switch"
+            yield source
 
 
 def _cable(devices: Mapping[str, Device], one: Neighbour, nodes: Mapping[str, str]) -> Cable | None:

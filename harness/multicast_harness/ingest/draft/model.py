@@ -10,6 +10,13 @@ from multicast_harness.assumptions import Assumption
 Written = str | int | float | bool | Mapping[str, "Written"] | tuple["Written", ...]
 """A value that can appear in a scenario file."""
 
+GUESSED_VLAN = "a guess: "
+"""The start of ``Draft.why_vlan`` if nothing in the input identifies the cluster's VLAN."""
+GUESSED_BOND_MEMBERS = "the switch ports of the other bond members are guessed"
+"""The end of ``why`` if the input locates only some member links of a bond."""
+NO_CLUSTER = "no cluster configuration"
+"""The start of the assumption that generic traffic replaces the cluster's. A re-import looks for it."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DraftSwitch:
@@ -77,6 +84,11 @@ class Draft:
     remarks: tuple[str, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
     """Input that could affect the result and is ignored, guessed or approximated by this draft."""
+
+    @property
+    def is_vlan_guessed(self) -> bool:
+        """Whether the importer had to guess the cluster's VLAN."""
+        return self.why_vlan.startswith(GUESSED_VLAN)
 
     @property
     def has_ring(self) -> bool:

@@ -20,6 +20,8 @@ from multicast_harness.ingest.outputs.firewall import iptables_listing
 
 BEGINS = re.compile(rf"^-P [A-Z]+ (?:ACCEPT|DROP)|{iptables_listing.BEGINS}")
 """The first lines of these outputs."""
+UNSUPPORTED_RULE = "# unsupported rule:"
+"""The prefix that turns a rule into a comment if it cannot be converted."""
 _RULES = re.compile(r"^-[PNA] \S+")
 _LISTED = re.compile(
     r"^(?:Chain |\s*(?:num +)?(?:pkts +bytes +)?target +prot |.* (?:all|tcp|udp|icmp|igmp|\d+) )"
@@ -81,7 +83,7 @@ def _saved(rules: Sequence[Line], first: int) -> Iterator[Line]:
     for rule in sorted(rules, key=lambda rule: rule.text.startswith("-A")):
         what, chain, *rest = rule.text.split()
         if what == "-A" and _NOT_KNOWN.search(rule.text):
-            yield replace(rule, text=f"# not known here: {rule.text}")
+            yield replace(rule, text=f"{UNSUPPORTED_RULE} {rule.text}")
         elif what == "-A":
             yield replace(rule, text=rule.text.replace(_HIDDEN, "-i lo"))
         else:

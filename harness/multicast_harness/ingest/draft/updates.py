@@ -27,7 +27,7 @@ from multicast_harness.ingest.draft._import_record import (
 )
 from multicast_harness.ingest.draft._switch_merge import digests, merge_switch, record_group
 from multicast_harness.ingest.draft._yaml_edit import KeyPath, edited, normalized
-from multicast_harness.ingest.draft.model import Draft, DraftSwitch, Written
+from multicast_harness.ingest.draft.model import NO_CLUSTER, Draft, DraftSwitch, Written
 from multicast_harness.ingest.draft.names import speaks_of
 from multicast_harness.ingest.draft.static_ports import only_of
 from multicast_harness.ingest.draft.text import (
@@ -208,7 +208,7 @@ def _fitted(switch: DraftSwitch, network: Data) -> DraftSwitch:
 def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
     """Return whether the scenario has replaced a guess about cabling, or the stand-in for a cluster."""
     network = mapping(scenario.get("network"))
-    if assumption.kind is AssumptionKind.STAND_IN and assumption.reason.startswith(compare.NO_CLUSTER):
+    if assumption.kind is AssumptionKind.STAND_IN and assumption.reason.startswith(NO_CLUSTER):
         return compare.has_cluster(scenario)
     if assumption.kind is not AssumptionKind.GUESS:
         return False

@@ -10,6 +10,7 @@ from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft.attachment_points import places
 from multicast_harness.ingest.draft.cabling import Cabling
+from multicast_harness.ingest.draft.model import GUESSED_VLAN
 from multicast_harness.ingest.draft.ports import access_ports
 from multicast_harness.ingest.draft.uplinks import is_in, uplink
 
@@ -34,8 +35,10 @@ def cluster_vlan(
     del used[None]
     if used:
         number, count = used.most_common(1)[0]
-        return number, f"a guess: it has the most access ports ({count})"
-    return next(iter(declared), None), "a guess: it is the first" if declared else "no VLAN is declared"
+        return number, f"{GUESSED_VLAN}it has the most access ports ({count})"
+    if declared:
+        return next(iter(declared)), f"{GUESSED_VLAN}it is the first VLAN in the configuration"
+    return None, "no VLAN is declared"
 
 
 def _by_address(

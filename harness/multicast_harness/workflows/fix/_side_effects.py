@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness.assumptions import Assumption, AssumptionKind
+from multicast_harness.assumptions import SHARED_QUERIER_STATE, Assumption, AssumptionKind
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types.model import Plan, PlanSwitch
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.profiles import DataPlane
-
-_SHARED_STATE = "share one querier state"
 
 
 def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Iterator[Assumption]:
@@ -19,7 +17,7 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
     By default, a Linux bridge has one querier state for all VLANs. Once it receives a query in any VLAN, it
     stops flooding in all of them, and the VLANs that have no querier lose their multicast.
     """
-    if any(_SHARED_STATE in assumption.reason for assumption in after.assumptions):
+    if any(SHARED_QUERIER_STATE in assumption.reason for assumption in after.assumptions):
         return  # the importer has already named the bridge
     had_querier = {switch.name for switch in before.switches if _has_querier(switch)}
     added = [switch for switch in after.switches if _has_querier(switch) and switch.name not in had_querier]
@@ -32,7 +30,7 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
         ):
             reason = (
                 f"the proof covers only VLAN {vlan}; if a snooping Linux bridge also carries other VLANs, "
-                f"they {_SHARED_STATE}, and the new querier can stop multicast in them"
+                f"they {SHARED_QUERIER_STATE}, and the new querier can stop multicast in them"
             )
             section = "bridges" if bridge.chassis in variant.scenario.network.bridges else "switches"
             place = variant.where(("network", section, bridge.chassis)).problem(reason)

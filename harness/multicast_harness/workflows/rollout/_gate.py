@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness.assumptions import Assumption, AssumptionKind
+from multicast_harness.assumptions import Assumption, AssumptionKind, AssumptionTopic
 from multicast_harness.engine.batch.coordinator import Campaign
 from multicast_harness.errors import ScenarioError
+from multicast_harness.ingest.configs.base.line_coverage import MULTICAST_CONTROL_SYNTAX
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._redaction import redact_draft
 from multicast_harness.ingest.draft._repair import fitted
@@ -28,11 +28,6 @@ from multicast_harness.workflows.rollout._networks import Network, OtherVlans, f
 from multicast_harness.workflows.rollout._pairing import pair_devices
 from multicast_harness.workflows.rollout._snapshot import InputFile
 from multicast_harness.workflows.rollout._switch_differences import Topic, concerns
-
-_INTERFERES = re.compile(
-    r"igmp|access.(?:list|group)|filtering|the filter|querier of|blocking", re.IGNORECASE
-)
-"""An assumption that can turn a change of snooping or queriers into an outage that the model does not see."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -114,7 +109,7 @@ class ChangeCheck:
     def _inventory(self) -> Inventory:
         devices = [pair.old for pair in self._pairing.devices]
         today = self._draft(devices, self._old, None)
-        if self._vlan is not None and (not today.cluster or today.why_vlan.startswith("a guess")):
+        if self._vlan is not None and (not today.cluster or today.is_vlan_guessed):
             today = self._draft(devices, self._old, self._vlan)
         switches = {name: pair.old for name, pair in self._switches.items()}
         addresses = {node.name: node.address for node in today.nodes}
@@ -223,8 +218,14 @@ class ChangeCheck:
             for network in self.networks
             if not (network.is_cluster and self._unicast_transport)
             for assumption in network.planned.assumptions
-            if _INTERFERES.search(f"{assumption.text} {assumption.reason}")
+            if _interferes(assumption)
         )
         if not obstacles or not self._simulated_lines:
             return []
         return self._doubt(f"the effect depends on {obstacles[0].location}: {obstacles[0].reason}")
+
+
+def _interferes(assumption: Assumption) -> bool:
+    """Return whether an assumption can hide an outage that a change of snooping or queriers would cause."""
+    has_keyword = MULTICAST_CONTROL_SYNTAX.search(assumption.text) is not None  # the quoted input line
+    return has_keyword or assumption.has_topic(AssumptionTopic.MULTICAST_CONTROL)

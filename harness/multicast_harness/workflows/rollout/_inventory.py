@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base.model import Device, Port
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._port_usage import SPARE, Interface, interfaces
@@ -87,7 +88,7 @@ class Inventory:
         return (
             len({node.address.rpartition(".")[0] for node in nodes}) > 1
             or _OTHER_NETWORKS.search(self.cluster.cluster) is not None
-            or any("VXLAN" in assumption.reason for assumption in self.cluster.assumptions)
+            or any(assumption.has_topic(AssumptionTopic.VXLAN) for assumption in self.cluster.assumptions)
         )
 
     def is_conflicting(self, address: str, device: Device) -> bool:

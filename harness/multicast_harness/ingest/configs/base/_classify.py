@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 
+from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base._line_rules import (
     AUTHENTICATION_SERVERS,
     BUILT_IN,
@@ -52,6 +53,7 @@ def classify(ledger: Ledger) -> None:
         if len(rules) == len(clauses):
             worst = max(rules, key=lambda rule: _SEVERITY.index(rule.impact))
             ledger.assess(line, worst.impact, worst.reason)
+            ledger.set_topic(line, worst.topic)
             authenticates_ports |= worst is PORT_AUTHENTICATION
     for line in ledger.lines if authenticates_ports else ():
         is_server = any(AUTHENTICATION_SERVERS.match(str(clause)) for clause in ledger.clauses(line))
@@ -106,6 +108,7 @@ def _follow_references(ledger: Ledger, definitions: Mapping[str, Sequence[Line]]
             for member in definitions[name]:
                 if _SEVERITY.index(impact) > _SEVERITY.index(ledger.impact(member)):
                     ledger.assess(member, impact, "the rules of access lists and policies are not modelled")
+                    ledger.set_topic(member, AssumptionTopic.MULTICAST_CONTROL)
                 if not subjects:
                     device_wide.add(member.number)
                     ledger.about_device(member)

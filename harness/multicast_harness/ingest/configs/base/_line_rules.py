@@ -13,6 +13,8 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from functools import cached_property
 
+from multicast_harness.assumptions import AssumptionTopic
+
 
 class Impact(Enum):
     """The possible effect of a statement on cluster traffic."""
@@ -34,6 +36,7 @@ class Rule:
     impact: Impact
     reason: str
     patterns: tuple[str, ...]
+    topic: AssumptionTopic | None = None
 
     @cached_property
     def pattern(self) -> re.Pattern[str]:
@@ -45,8 +48,8 @@ def _rule(impact: Impact, reason: str, *patterns: str) -> Rule:
     return Rule(impact, reason, patterns)
 
 
-def _unmodelled(feature: str, *patterns: str) -> Rule:
-    return Rule(Impact.UNMODELLED, f"{feature} is not modelled", patterns)
+def _unmodelled(feature: str, *patterns: str, topic: AssumptionTopic | None = None) -> Rule:
+    return Rule(Impact.UNMODELLED, f"{feature} is not modelled", patterns, topic)
 
 
 _JUNOS_PORT = r"interfaces (?:interface-range )?\S+"
@@ -99,11 +102,13 @@ RULES = (
         r"vlan (?:filter|access-map)|service-acl|filter multicast|ip multicast boundary",
         r"mac[- ]address[- ]table static .* drop|mac-address blackhole|lockout-mac",
         rf"(?:{_JUNOS_UNIT} family \S+|vlans \S+(?: forwarding-options)?) filter",
+        topic=AssumptionTopic.MULTICAST_CONTROL,
     ),
     _unmodelled(
         "IGMP filtering",
         r"ip igmp (?:snooping )?(?:filter|access-group|max-groups?|limit|report-policy)",
         r"igmp-snooping (?:group-policy|group-limit|source-deny|router-port-deny)",
+        topic=AssumptionTopic.MULTICAST_CONTROL,
     ),
     _rule(
         Impact.ON_CHANGE,
@@ -130,6 +135,7 @@ RULES = (
     _unmodelled(
         "VXLAN",
         rf"interface (?:nve|vxlan) ?\d+|vn-segment|vxlan|evpn|overlay-gateway|{_JUNOS_ANY}(?:vxlan|evpn)",
+        topic=AssumptionTopic.VXLAN,
     ),
     _unmodelled(
         "multi-chassis link aggregation", r"vpc|mlag|vsx|vlt|vlt-domain|m-lag|dfs-group|multi-chassis"

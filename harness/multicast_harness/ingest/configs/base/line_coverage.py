@@ -6,13 +6,17 @@ influence only if a parser or a rule in ``_line_rules`` says so.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base._line_rules import Impact
 from multicast_harness.ingest.outputs.base.text import Line
 
+MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
+"""Matches the configuration keywords of IGMP settings and traffic filters."""
 ANOTHER = "another configuration begins here; read it by itself"
 """The reason for stopping at a second configuration, which would otherwise be merged into the first."""
 
@@ -29,6 +33,11 @@ def worst(fates: Iterable[Fate]) -> Fate:
     """Return the status of a line, given the statuses of its parts."""
     found = {Fate.WITHOUT_INFLUENCE, *fates}
     return next(fate for fate in (Fate.NOT_UNDERSTOOD, Fate.USED, Fate.WITHOUT_INFLUENCE) if fate in found)
+
+
+def topic_of_keyword(keyword: str) -> AssumptionTopic | None:
+    """Return the topic of a setting that is known only by its configuration keyword."""
+    return AssumptionTopic.MULTICAST_CONTROL if MULTICAST_CONTROL_SYNTAX.search(keyword) else None
 
 
 def vlan_subject(number: int) -> str:
@@ -59,6 +68,7 @@ class Ledger:
     _subjects: dict[int, dict[str, None]] = field(default_factory=dict)
     _clauses: dict[int, dict[Clause, None]] = field(default_factory=dict)
     _impacts: dict[int, Impact] = field(default_factory=dict)
+    _topics: dict[int, AssumptionTopic] = field(default_factory=dict)
 
     def use(self, line: Line, note: str = "") -> None:
         """Mark a line as used. ``note`` explains its effect if that is not obvious."""
@@ -117,6 +127,15 @@ class Ledger:
         if fate is Fate.WITHOUT_INFLUENCE:
             return self._impacts.get(self._follows.get(line.number, line.number), Impact.NONE)
         return Impact.NONE if fate is Fate.USED else Impact.UNMODELLED
+
+    def set_topic(self, line: Line, topic: AssumptionTopic | None) -> None:
+        """Record the topic of the assumption that a line may cause. None keeps the current topic."""
+        if topic is not None:
+            self._topics[line.number] = topic
+
+    def topic(self, line: Line) -> AssumptionTopic | None:
+        """Return the topic that was recorded for a line, if any."""
+        return self._topics.get(line.number)
 
     def is_continuation(self, line: Line) -> bool:
         """Whether a line continues an earlier line."""

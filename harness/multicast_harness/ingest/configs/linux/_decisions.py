@@ -15,6 +15,8 @@ from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger, wo
 from multicast_harness.ingest.outputs.base.text import Line
 
 UNKNOWN_TEXT = "this text is not part of a known host configuration"
+OTHER_HOST = "this line belongs to another host"
+"""The start of the note on lines that are pasted together with the files of a different host."""
 UNKNOWN_COMMAND = "the effect of this command is not evaluated"
 _REASONS = tuple(
     (re.compile(pattern, re.IGNORECASE), reason)

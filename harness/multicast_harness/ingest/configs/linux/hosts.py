@@ -9,7 +9,7 @@ from multicast_harness.ingest.configs.base.line_coverage import Ledger
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.linux import ifcfg, ifupdown, keyfiles, netplan, networkd, nmcli, ovs
-from multicast_harness.ingest.configs.linux._decisions import UNKNOWN_TEXT
+from multicast_harness.ingest.configs.linux._decisions import OTHER_HOST, UNKNOWN_TEXT
 from multicast_harness.ingest.configs.linux.cluster import read_cman, read_corosync
 from multicast_harness.ingest.configs.linux.file_splitting import parts
 from multicast_harness.ingest.configs.linux.links import Host, finish
@@ -41,7 +41,7 @@ def _read(kind: str, ledger: Ledger, device: Device) -> None:
         device.host = device.host or part.host
         if part.host not in {"", device.host}:
             for line in part.lines:
-                ledger.doubt(line, f"of another host, {part.host}: give it in a file of its own")
+                ledger.doubt(line, f"{OTHER_HOST} ({part.host}); put each host in a separate file")
         else:
             lines.setdefault(part.kind, []).extend(part.lines)
     for of, found in lines.items():

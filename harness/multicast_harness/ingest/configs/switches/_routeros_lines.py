@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import Ledger, topic_of_keyword
 from multicast_harness.ingest.configs.switches.routeros_tables import Row, Tables
 
 _ALWAYS = "comment|disabled|name"
@@ -77,6 +77,7 @@ def account_for_lines(found: Tables, ledger: Ledger) -> None:
     for menu, line in found.unclear:
         impact, reason = _assess(menu)
         ledger.assess(line, impact, "the items that it changes are unknown" if menu in _KNOWN else reason)
+        ledger.set_topic(line, topic_of_keyword(menu))
     for menu, rows in found.rows.items():
         for row in rows:
             _record(menu, row, ledger)
@@ -88,6 +89,7 @@ def account_for_lines(found: Tables, ledger: Ledger) -> None:
             else:
                 for line in row.lines:
                     ledger.assess(line, *_assess(menu))
+                    ledger.set_topic(line, topic_of_keyword(menu))
 
 
 def _assess(menu: str) -> tuple[Impact, str]:
@@ -118,6 +120,7 @@ def _use(found: Tables, ledger: Ledger, menu: str, row: Row) -> None:
         keys = [text.partition("=")[0] for text in settings if not known.fullmatch(text)]
         if unknown := [key for key in keys if not known.fullmatch(key)]:
             ledger.doubt(line, f"the property {', '.join(unknown)} is not modelled")
+            ledger.set_topic(line, topic_of_keyword(" ".join(unknown)))
             continue
         ledger.use(line)
         if line.number in found.menus:

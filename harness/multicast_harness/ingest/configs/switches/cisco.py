@@ -12,6 +12,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
+from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base import ports
 from multicast_harness.ingest.configs.base._line_rules import Impact
 from multicast_harness.ingest.configs.base.line_coverage import Ledger, vlan_subject
@@ -133,9 +134,12 @@ def _judge_lists(device: Device, found: Sequence[Statement], ledger: Ledger) -> 
             for child in one.children:
                 if child.begins("ip", "access-group") and not child.is_no and len(child.words) > 2:
                     name = child.words[2]
-                    lacks = dropped(lists[name]) if name in lists else "multicast, and is not in this text"
-                    if lacks:
-                        ledger.doubt(child.line, f"the access list {name} may drop {lacks}")
+                    ledger.set_topic(child.line, AssumptionTopic.MULTICAST_CONTROL)
+                    if name not in lists:
+                        note = f"access list {name} is not defined in the input and may drop multicast"
+                        ledger.doubt(child.line, note)
+                    elif protocol := dropped(lists[name]):
+                        ledger.doubt(child.line, f"the access list {name} may drop {protocol}")
                     else:
                         ledger.assess(child.line, Impact.ON_CHANGE, "access lists are not modelled")
 

@@ -50,6 +50,8 @@ def _read(ledger: Ledger, device: Device) -> None:
     _record_subjects(device, ledger, names)
     for line, note in names.doubts:
         ledger.doubt(line, note)
+    for line, topic in names.topics:
+        ledger.set_topic(line, topic)
 
 
 def _judge(path: tuple[str, ...]) -> Fate | None:

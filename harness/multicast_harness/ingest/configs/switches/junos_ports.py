@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from ipaddress import IPv4Interface
 
+from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base.model import Device, Port, Routed
 from multicast_harness.ingest.configs.base.vlan_ranges import ranges
 from multicast_harness.ingest.configs.switches.junos_vlans import Names
@@ -173,7 +174,9 @@ def _filters(root: Node, names: Names) -> None:
         for name in (one.word for direction in _below(filters) for one in _below(direction)):
             found = root.at("firewall", "family", family, "filter", name)
             if filters is not None and (found is None or _discards(found)):
-                names.doubt(filters, f"the filter {name} may drop multicast")
+                names.doubt(
+                    filters, f"the filter {name} may drop multicast", AssumptionTopic.MULTICAST_CONTROL
+                )
 
 
 def _below(node: Node | None) -> tuple[Node, ...]:

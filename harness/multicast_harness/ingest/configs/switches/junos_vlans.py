@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.syntax.junos_tree import Node
@@ -20,16 +21,19 @@ class Names:
     ports: dict[str, list[int]] = field(default_factory=dict)
     """For each port, the VLANs whose definitions list it."""
     doubts: list[tuple[Line, str]] = field(default_factory=list)
+    topics: list[tuple[Line, AssumptionTopic]] = field(default_factory=list)
 
     def of(self, text: str) -> tuple[int, ...] | None:
         """Resolve a VLAN name, ID or range to VLAN IDs. Return None if it cannot be resolved."""
         return self.numbers.get(text) or vlans(text)
 
-    def doubt(self, node: Node, note: str) -> None:
+    def doubt(self, node: Node, note: str, topic: AssumptionTopic | None = None) -> None:
         """Mark the lines of a node and its descendants as not understood."""
         self.doubts.extend((line, note) for line in (*node.lines, *node.openers))
+        if topic is not None:
+            self.topics.extend((line, topic) for line in (*node.lines, *node.openers))
         for child in node.children.values():
-            self.doubt(child, note)
+            self.doubt(child, note, topic)
 
 
 def read_vlans(device: Device, place: Node, names: Names) -> None:
