@@ -56,7 +56,7 @@ _POSITIONAL = re.compile(
     r"|/snmp\s+community\s+(?:add|set))(?=\s)",
     re.IGNORECASE,
 )
-"""Commands whose arguments contain a secret without a keyword of its own."""
+"""Commands whose arguments contain a secret that no keyword introduces."""
 _COMMENT = re.compile(r"^\s*(?:[#!;]+|//)|\s(?:#+|!|;;;)(?=\s)|\s#(?=[^\d\s])|/\*|<!--")
 _ATTACHED = re.compile(r"\s-[pP](?=[^\s-])|^\s*(?:shared|private|exec_[\w-]+)(?=:)")
 """A password that is attached to its option, netplan's WireGuard keys and corosync's heuristics."""

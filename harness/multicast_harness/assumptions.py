@@ -21,10 +21,10 @@ SHARED_QUERIER_STATE = "share one querier state"
 
 
 class AssumptionKind(StrEnum):
-    """The reason why a result does not cover part of its input. Summaries list the kinds in this order."""
+    """The reason that a result does not cover part of its input. Summaries list the kinds in this order."""
 
     NOT_MODELLED = "not-modelled"
-    """A setting was parsed, but it does not reach the plan."""
+    """A setting was parsed, but the simulation does not use it."""
     STAND_IN = "stand-in"
     """A simpler mechanism replaces the real one, for example udpu instead of kronosnet."""
     GUESS = "guess"

@@ -67,7 +67,7 @@ def add_configurations(reading: Reading, lines: Sequence[Line], blocks: Sequence
 
 
 def _is_context(line: Line) -> bool:
-    """Return whether a line only says which part of a configuration follows."""
+    """Return whether a line only introduces a part of a configuration."""
     typed = prompt(line.text)
     return line.text.lstrip().startswith("[edit") or (
         typed is not None and _SHOW.match(typed.command) is not None

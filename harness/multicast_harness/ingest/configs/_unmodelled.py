@@ -1,4 +1,4 @@
-"""Settings that the switch parsers store but that never reach a plan.
+"""Settings that the switch parsers store but that the simulation does not use.
 
 Such a setting stays in the ``Device``, so that ``mcast import --json`` can print it, but its line does not
 count as used. Every settings key must be listed in one of the tables below. A key that is in none of
@@ -99,9 +99,11 @@ UNMODELLED = {
         r"exclude-mrouter|igmp-plus", "blocking multicast on router ports", topic=_CONTROL
     ),
     "tracking": _Setting(r"tracking", "explicit host tracking", Impact.ON_CHANGE),
-    "robustness": _Setting(r"robust\S* (?!2$)", "the robustness variable of snooping"),
-    "max_response": _Setting(r"maxresponse", "the response time of snooping"),
-    "group_query_source": _Setting(r"special-query", "the source of group queries", Impact.ON_CHANGE),
+    "robustness": _Setting(r"robust\S* (?!2$)", "the snooping robustness variable"),
+    "max_response": _Setting(r"maxresponse", "the snooping max response time"),
+    "group_query_source": _Setting(
+        r"special-query", "the source address of group-specific queries", Impact.ON_CHANGE
+    ),
     "priority": _Setting(r"dot1p-priority", "the priority of IGMP messages", Impact.ON_CHANGE),
     "election": _Setting(r"election", "querier election", Impact.ON_CHANGE),
     "header_validation": _Setting(r"header-validation", "header validation"),
@@ -126,7 +128,7 @@ UNMODELLED = {
 
 
 def report_unmodelled(device: Device, ledger: Ledger) -> None:
-    """Withdraw the status "used" from the lines whose settings do not reach a plan."""
+    """Remove the status "used" from the lines whose settings the simulation ignores."""
     keys = dict.fromkeys(unmodelled_keys(device))
     used = [line for line in ledger.lines if ledger.fate(line) is Fate.USED] if keys else []
     for key in keys:

@@ -33,7 +33,7 @@ _SECTION_NAMES = {
     "corosync": "corosync.conf",
     "cman": "cluster.conf",
 }
-_TOPOLOGY = "links, port settings and MLD in the configurations (use mcast import and mcast predict)"
+_TOPOLOGY = "links, port settings and MLD settings in the configurations (use mcast import and mcast predict)"
 _CLUSTER_SETTINGS = "corosync timers, votes and encryption"
 _UNUSED = re.compile(r"\b(?:spare|unused|free|not (?:in use|used)|disabled|reserved|parked)", re.IGNORECASE)
 _DISPLAY_COMMAND = re.compile(r"(?:sh(?:ow?)?|dis(?:play)?|term\w*|cat) |$")

@@ -2,7 +2,7 @@
 
 Every setting that can affect membership or quorum is kept, including unknown ones, because the planner
 reports the settings that it ignores. A value is copied only if its key is known or the value is a number, a
-switch or an address.
+boolean or an address.
 """
 
 from __future__ import annotations

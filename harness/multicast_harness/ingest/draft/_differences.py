@@ -128,7 +128,7 @@ def _nodes(network: Data, draft: Draft, with_rules: Collection[str]) -> Iterator
 def firewall_difference(node: DraftNode) -> tuple[str, str]:
     """Return the subject and the description of a difference from a node's imported firewall rules."""
     checksum = _checksum(repr(_rules(node.firewall)))
-    return f"firewall of {node.name}", f"the input has other rules (checksum {checksum})"
+    return f"firewall of {node.name}", f"the input has different firewall rules (checksum {checksum})"
 
 
 def _checksum(text: str) -> str:
@@ -151,7 +151,7 @@ def _placement(network: Data, written: Data, node: DraftNode, places: frozenset[
     read = {switch.name for switch in draft.switches}
     current = access_switches(network, written)
     if current & read != places:
-        return f"the scenario connects it to {_names(current)}, but the input to {_names(places)}"
+        return f"the scenario connects it to {_names(current)}, but the input connects it to {_names(places)}"
     if attached_to(written) != attached_to(_node_data(node)):
         is_bridged = node.on not in places
         return f"the input connects it through the bridge {node.on}" if is_bridged else ""
@@ -207,7 +207,7 @@ def _cluster(scenario: Data, cluster: str) -> str:
     inline = [without_secrets(config) for config in configs if isinstance(config, str) and "\n" in config]
     imported = without_secrets(cluster)
     is_same = not inline or imported in inline
-    return "" if is_same else f"the input has other settings (checksum {_checksum(imported)})"
+    return "" if is_same else f"the input has different cluster settings (checksum {_checksum(imported)})"
 
 
 def _compare(written: Data, expected: Data) -> str:

@@ -29,14 +29,13 @@ def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Itera
     cluster = next((found for found in site.files if found.device.cluster is not None), None)
     yield from _unused_files(site)
     if not site.switches:
-        reason = "no switch configuration was given, so the nodes share one generic switch"
+        reason = "no switch configuration was given, so all nodes are connected to one generic switch"
         yield _in_file(cluster or site.files[0], _GUESS, reason)
         return
     first = next(iter(site.switches))
     if why_vlan.startswith(GUESSED_VLAN):
-        reason = (
-            f"VLAN {site.vlan} is assumed to be the cluster's, because {why_vlan.removeprefix(GUESSED_VLAN)}"
-        )
+        cause = why_vlan.removeprefix(GUESSED_VLAN)
+        reason = f"VLAN {site.vlan} is assumed to be the cluster VLAN because {cause}"
         yield site.assume(_GUESS, reason, first, f"vlan {site.vlan}")
     if cluster is None:
         reason = f"{NO_CLUSTER} was given, so a generic multicast stream replaces its traffic"
@@ -45,12 +44,13 @@ def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Itera
         yield from _node(site, node, cluster)
     for link in site.links:
         if not link.why:
-            reason = (
-                f"no description or neighbour table confirms the link between {' and '.join(link.between)}"
-            )
+            ends = " and ".join(link.between)
+            reason = f"no port description or neighbour table confirms the link between {ends}"
             yield site.assume(_GUESS, reason, link.between[1])
     for source in unclaimed_sources(site.devices, neighbours):
-        reason = "the table is ignored because its switch is unknown; name the file after the switch"
+        reason = (
+            "the neighbour table is ignored because its switch is unknown; name the file after the switch"
+        )
         yield Assumption(kind=AssumptionKind.NOT_PARSED, file=source, reason=reason)
     if not site.has_guesses and not _has_querier(site):
         yield from _unknown_neighbours(site)
@@ -93,12 +93,12 @@ def _node(site: Site, node: DraftNode, cluster: Configuration | None) -> Iterato
     if (bonded := bond(node.name, uplink, places, (node.on,))) is not None:
         reasons.extend(bonded.remarks)
         if bonded.as_one:
-            reason = f"the multi-chassis LAG is replaced by a LAG to {bonded.as_one[0]}"
+            reason = f"the multi-chassis LAG is modelled as a single LAG to {bonded.as_one[0]}"
             yield site.assume(AssumptionKind.STAND_IN, reason, places[0].switch, port.name if port else "")
         if bonded.why.endswith(GUESSED_BOND_MEMBERS):
             reasons.append(f"the switch ports of some bond members of {node.name} are unknown")
     elif len({id(place.lag or place.port) for place in places}) > 1:
-        reasons.append(f"several ports lead to {node.name} in this VLAN, and only the first one is used")
+        reasons.append(f"{node.name} is connected to several ports in this VLAN, and only the first is used")
     for reason in dict.fromkeys(filter(None, reasons)):
         yield site.assume(AssumptionKind.NOT_MODELLED, reason, places[0].switch, port.name if port else "")
 

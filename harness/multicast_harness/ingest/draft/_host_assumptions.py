@@ -1,4 +1,4 @@
-"""The parts of a host's configuration that could affect its cluster traffic but do not reach the plan.
+"""The parts of a host's configuration that could affect its cluster traffic but are not modelled.
 
 The draft reduces a host to one address, at most one untagged bridge and at most one bond. This module reports
 where the real interfaces differ from that. A plain, healthy host yields nothing.
@@ -40,7 +40,7 @@ _QUERIER = r"(?:mc|multicast.?|mcast_)querier(?!.interval)"
 def host_assumptions(
     node: DraftNode, way: Uplink, vlan: int | None, *, subnet: str = "", is_on_trunk: bool = False
 ) -> Iterator[Assumption]:
-    """Yield what the draft ignores, guesses or approximates between a node's address and the wire.
+    """Yield the assumptions about the interfaces between a node's address and its physical link.
 
     ``node`` is the node before it is moved behind its bridge. ``vlan`` and ``subnet`` are the cluster's.
     ``is_on_trunk`` specifies whether the node's switch port also carries tagged VLANs.
@@ -82,7 +82,7 @@ def _addresses(path: HostPath, node: DraftNode, subnet: str) -> Iterator[Assumpt
         yield path.assume(_NOT_MODELLED, reason, way.interface, _ADDRESS)
     for name, texts in addresses.items():
         if name != way.interface and any(is_in(text.partition("/")[0], own) for text in texts):
-            reason = f"{name} also has an address in the cluster's subnet, so cluster traffic may leave there"
+            reason = f"{name} also has an address in the cluster's subnet, so cluster traffic may use it"
             yield path.assume(_NOT_MODELLED, reason, name, _ADDRESS)
 
 
@@ -108,12 +108,14 @@ def _tags(path: HostPath, vlan: int | None) -> Iterator[Assumption]:
             yield path.assume(_GUESS, f"the VLAN ID or the parent interface of {name} is unknown", name)
         for other in path.device.vlan_ifs.values():
             if other.name != name and other.vlan == interface.vlan and other.over in path.below(name):
-                reason = f"{other.name} can take the frames of VLAN {other.vlan} before they reach {name}"
+                reason = (
+                    f"{other.name} may intercept the frames of VLAN {other.vlan} before they reach {name}"
+                )
                 yield path.assume(_NOT_MODELLED, reason, other.name, _VLAN_ID)
 
 
 def _memberships(path: HostPath) -> Iterator[Assumption]:
-    """Yield the interfaces on the path that another bridge or bond takes away from it."""
+    """Yield the interfaces on the path that are enslaved to an unrelated bridge or bond."""
     device = path.device
     masters = [(name, bridge.ports) for name, bridge in device.bridges.items()]
     masters += [(name, lag.members) for name, lag in device.lags.items()]
@@ -124,11 +126,11 @@ def _memberships(path: HostPath) -> Iterator[Assumption]:
                 is_usable = is_ovs
             elif master in path.layers:
                 is_usable = True
-            else:  # a VLAN interface takes its frames before the bridge of its parent does
+            else:  # a VLAN interface receives its frames before the parent's bridge does
                 upper = path.above(member)[-1:] if member in path.layers else ()
                 is_usable = master in device.bridges and any(vlan_interface(device, name) for name in upper)
             if not is_usable:
-                reason = f"{member} is a port of {master}, which takes its traffic; this is not modelled"
+                reason = f"{member} is a port of {master}, which intercepts its traffic; this is not modelled"
                 yield path.assume(_NOT_MODELLED, reason, member, _MEMBERS)
 
 
@@ -150,7 +152,9 @@ def _bridge(path: HostPath, node: DraftNode, bridge: Bridge, *, is_on_trunk: boo
     if bridge.vlan_aware:
         yield from _vlan_filter(path, bridge)
     if bridge.snooping is State.UNKNOWN:
-        reason = f"the input does not show whether {name} snoops; the model assumes that it does"
+        reason = (
+            f"the input does not show whether snooping is enabled on {name}; the model assumes that it is"
+        )
         yield path.assume(_GUESS, reason, name)
     if bridge.snooping.is_on is not False:
         yield from _table_entries(path, bridge)
@@ -168,9 +172,9 @@ def _tagged_snooping(path: HostPath, bridge: Bridge, *, is_on_trunk: bool) -> It
     if bridge.vlan_aware and bridge.settings.get("vlan_snooping"):
         return  # reported as a setting; each VLAN then has its own querier state
     reason = (
-        f"{name} snoops and carries VLAN tags, but is modelled as one untagged bridge; its VLANs "
-        f"{SHARED_QUERIER_STATE}, so a querier in one VLAN (including one added as a fix) can stop multicast "
-        "in the other VLANs"
+        f"{name} has snooping enabled and carries tagged VLANs, but is modelled as one untagged bridge; "
+        f"its VLANs {SHARED_QUERIER_STATE}, so a querier in one VLAN (including one added as a fix) "
+        "can stop multicast in the other VLANs"
     )
     own_tags = [layer for layer in path.above(name) if path.tags((layer,))]
     if bridge.vlan_aware or not on_top:

@@ -1,4 +1,4 @@
-"""The interfaces between a node's cluster address and the wire, and the lines that configure them."""
+"""The interfaces between a node's cluster address and its physical link, and their configuration lines."""
 
 from __future__ import annotations
 

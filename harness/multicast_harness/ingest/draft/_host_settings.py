@@ -1,4 +1,4 @@
-"""Parsed host settings that do not reach the draft.
+"""Parsed host settings that the draft does not include.
 
 A setting is consumed if the draft changes without it. Every other setting is reported, unless it has its
 default value or a rule here shows that it has no effect. New settings are therefore reported by default.
@@ -77,9 +77,9 @@ _REASONS = {
     "autostart": "{} is not started at boot, but the model assumes that it is up",
     "multicast": "multicast is disabled on {}, which is not modelled",
     "stp": "{} runs spanning tree, which is not modelled on hosts; BPDU guard would disable its port",
-    "vlan_snooping": "per-VLAN snooping on {} is not modelled; it silences the bridge-wide querier",
+    "vlan_snooping": "per-VLAN snooping on {} is not modelled; it disables the bridge-wide querier",
     "flood_unknown": "{} does not flood unregistered multicast, which is not modelled",
-    "fail_mode": "{} forwards only what its OpenFlow rules allow, and those rules are not modelled",
+    "fail_mode": "{} forwards only the traffic that its OpenFlow rules allow, and they are not modelled",
     "vrf": "{} is in a VRF, which is not modelled",
 }
 _SPELLINGS = {
@@ -102,7 +102,7 @@ _SPELLINGS = {
 
 
 def unconsumed_settings(path: HostPath, node: DraftNode) -> Iterator[Assumption]:
-    """Yield the settings of the interfaces on the path that do not reach the draft."""
+    """Yield the settings of the interfaces on the path that the draft does not include."""
     device = path.device
     for table in (device.routed, device.vlan_ifs, device.ports, device.lags):
         for name, interface in table.items():
@@ -138,7 +138,7 @@ def _of_bridge(path: HostPath, node: DraftNode, bridge: Bridge) -> Iterator[Assu
 
 
 def _consumed_by_bond(path: HostPath, interface: Port | Routed) -> set[str]:
-    """Return the keys of a bond's settings that reach the draft or have no effect."""
+    """Return the keys of a bond's settings that the draft includes or that have no effect."""
     way = path.way
     if way.bond is None or interface is not way.bond:
         return set()

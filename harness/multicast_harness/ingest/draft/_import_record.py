@@ -1,4 +1,4 @@
-"""The record of what imports have written, and the assumptions of a scenario across re-imports.
+"""Tracks the assumptions that earlier imports wrote, so that a re-import can preserve the user's edits.
 
 A comment at the end of the scenario lists a digest of every assumption that an import has written, grouped
 by device. An assumption that is listed there but missing from the scenario was deleted by the user, and is

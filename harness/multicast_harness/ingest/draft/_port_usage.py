@@ -1,4 +1,4 @@
-"""What a switch port is used for: the VLANs that it forwards, and whether anything is connected to it."""
+"""Switch port usage: the VLANs that a port forwards, and whether a device is connected to it."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ SPARE = re.compile(
     r"(?:[ _-]?(?:ports?|\d+))*(?![\w-])",
     re.IGNORECASE,
 )
-"""A port description which says that nothing is connected."""
+"""Matches port descriptions that mark a port as unused."""
 KNOWN_MODES = frozenset({"default", "access", "trunk", "member", "routed"})
 """The port modes whose VLAN membership the importer can derive exactly."""
 

@@ -37,7 +37,7 @@ def fitted(draft: Draft, configurations: Sequence[Configuration]) -> Draft:
     for name, count in Counter(names).items():
         if count > 1:
             file, line = locate(draft, ("network", "nodes", name), configurations, "")
-            message = f"two devices are both called {name}; give each node and switch its own name"
+            message = f"two devices are named {name}; give each node and switch a unique name"
             raise ScenarioError((Problem(file=Path(file), line=line or 1, column=1, message=message),))
     return _with_bounded_assumptions(_with_common_subnet(draft, configurations))
 
@@ -198,7 +198,7 @@ def _is_named(configuration: Configuration, name: str) -> bool:
 
 
 def _line_with(configuration: Configuration, values: Iterable[str]) -> int:
-    """Return the last used line that contains one of the values, or 0. A mere number must be unique."""
+    """Return the last used line that contains one of the values, or 0. A plain number must be unique."""
     used = [line for line, fate, _ in configuration.ledger if fate is Fate.USED]
     for value in values:
         pattern = re.compile(rf"(?:(?<![\w./-])|(?<=lan)){re.escape(value)}(?![\w.-])")

@@ -1,4 +1,4 @@
-"""Firewall rules that a scenario cannot hold: ``ebtables -L`` listings and Proxmox VE ``.fw`` files.
+"""Firewall rules that scenarios do not support: ``ebtables -L`` listings and Proxmox VE ``.fw`` files.
 
 They are recognised so that the draft can report them. Their rules are not evaluated.
 """

@@ -70,24 +70,24 @@ def _ports(site: Site, switch: str, peers: dict[str, str]) -> Iterator[Assumptio
     placed = {node.name for node in site.nodes if node.why}
     for name, peer in peers.items():
         interface = ports.get(name)
-        where = f"{name} of {switch} leads to {peer}"
+        port = f"{name} on {switch}"
         if interface is None or interface.port.mode == "routed":
             if peer not in placed:
-                yield site.assume(_NOT_MODELLED, f"{where} and is a routed port", switch, name, "switchport")
+                reason = f"{port} connects to {peer} but is a routed port"
+                yield site.assume(_NOT_MODELLED, reason, switch, name, "switchport")
         elif peer in placed and site.vlan is not None and not interface.forwards(site.vlan):
             continue
         elif interface.port.is_down:
-            reason = f"{where} and is shut down, but the scenario treats {peer} as connected"
+            reason = f"{port} is shut down, but the scenario treats {peer} as connected to it"
             yield site.assume(_NOT_MODELLED, reason, switch, name, _SHUTDOWN)
         elif interface.port.mode not in KNOWN_MODES:
-            reason = (
-                f"this port mode is treated as {'a trunk' if interface.port.allowed else 'an access port'}"
-            )
+            modelled = "a trunk" if interface.port.allowed else "an access port"
+            reason = f"this port mode is not supported, so the port is modelled as {modelled}"
             yield site.assume(_NOT_MODELLED, reason, switch, name, "mode|link-type|participation")
         elif reasons := [PER_PORT[key] for key in interface.port.settings if key in PER_PORT]:
             yield site.assume(_NOT_MODELLED, reasons[0], switch, name, "native|tagging|pvid")
         elif _native_is_not_allowed(interface, site.vlan):
-            reason = f"{where}, and its native VLAN is missing from its allowed VLANs"
+            reason = f"{port} connects to {peer}, but its native VLAN is not in its allowed VLAN list"
             yield site.assume(_NOT_MODELLED, reason, switch, name, "allow|permit|members")
         elif peer in site.switches and site.find(switch, name, _BLOCKS_UPLINK):
             reason = f"spanning tree may block the link to {peer}"
@@ -117,7 +117,9 @@ def _multicast(site: Site, switch: str) -> Iterator[Assumption]:
     subject = "" if vlan is None else vlan_subject(vlan)
     settings = of_vlan(device, vlan, site.neighbours.get(switch, {}))
     if "snooping" not in settings and device.snooping.state.is_on is None:
-        reason = f"the file does not say whether {switch} snoops, so the platform default is used"
+        reason = (
+            f"the file does not specify whether snooping is enabled on {switch}; using the platform default"
+        )
         yield site.assume(AssumptionKind.GUESS, reason, switch)
     interface = next((found for found in device.routed.values() if vlan and found.vlan == vlan), None)
     querier = settings.get("querier")
@@ -128,7 +130,7 @@ def _multicast(site: Site, switch: str) -> Iterator[Assumption]:
             reason = f"the querier of {switch} is assumed to work although {interface.name} is shut down"
             yield site.assume(_NOT_MODELLED, reason, switch, subject, _SHUTDOWN).with_topic(_CONTROL)
         elif not _has_address(device) and not device.bridges:
-            reason = f"the querier of {switch} is assumed to work although the file gives it no address"
+            reason = f"the querier of {switch} is assumed to work although it has no IP address in the file"
             guess = site.assume(AssumptionKind.GUESS, reason, switch, "", "querier|multicast active")
             yield guess.with_topic(_CONTROL)
     yield from _static_entries(site, switch)
@@ -177,7 +179,7 @@ def _ignored_lines(site: Site, switch: str, peers: dict[str, str]) -> Iterator[A
             continue
         if not subjects and clauses:
             if note and clauses[0].context and (clauses[0].context[0], note) in reported:
-                continue  # the line that opens this block stands for all of it
+                continue  # the line that opens this block represents the whole block
             reported.add((clauses[0].text, note))
         yield Assumption(
             kind=_NOT_MODELLED if note else AssumptionKind.NOT_PARSED,
@@ -210,9 +212,11 @@ def _links(site: Site) -> Iterator[Assumption]:
                 ends.setdefault(frozenset((end.switch, end.other)), {})[end.switch, end.port.name] = interface
     for link in ends.values():
         for ((switch, name), near), ((other, other_name), far) in combinations(link.items(), 2):
-            both = f"{name} of {switch} and {other_name} of {other}"
+            both = f"{name} on {switch} and {other_name} on {other}"
             if switch == other:
-                reason = f"{both} are parallel links outside one LAG, but the scenario has a single link"
+                reason = (
+                    f"{both} are parallel links that are not in a LAG, but the scenario has a single link"
+                )
                 yield site.assume(AssumptionKind.STAND_IN, reason, switch, other_name)
             elif near.untagged != far.untagged and site.vlan in {near.untagged, far.untagged}:
                 reason = f"the native VLANs of {both} differ ({near.untagged} and {far.untagged})"

@@ -33,7 +33,7 @@ class Place:
 def places(
     devices: Mapping[str, Device], cables: Cabling, vlan: int | None, names: Sequence[str]
 ) -> tuple[Place, ...]:
-    """Return the places of a node, matched by name and address. Neighbour tables precede descriptions."""
+    """Return a node's switch ports, matched by name and address. Neighbour tables take precedence."""
     found: dict[tuple[str, str], Place] = {}
     groups: set[tuple[str, str]] = set()
     for one in _seen(devices, cables, vlan, names[0] or names[1]):
@@ -64,26 +64,26 @@ def doubt(place: Place, node: str, way: Uplink | None, vlan: int | None) -> str:
     port = place.lag or place.port
     if port is None or vlan is None or place.vlan != vlan:
         return ""
-    where = f"{port.name} of {place.switch}"
+    where = f"{port.name} on {place.switch}"
     if way is not None and way.vlan == vlan and port.mode == "access":
-        return f"{node} sends VLAN {vlan} with a tag, and {where} is an access port"
+        return f"{node} sends tagged frames in VLAN {vlan}, but {where} is an access port"
     if port.mode == "default" and port.vlan is None and vlan != DEFAULT_VLAN:
-        return f"no line puts {where} into VLAN {vlan}, where {node} is: please look"
+        return f"{node} is in VLAN {vlan}, but {where} is not configured for that VLAN; check this port"
     return ""
 
 
 def without(place: Place, node: str, vlan: int | None) -> str:
     """Return the remark for a node's port that does not carry the cluster's VLAN."""
     port = place.port or place.lag
-    called = "" if port is None else f"{port.name} of {place.switch}"
+    called = "" if port is None else f"{port.name} on {place.switch}"
     if place.lacks_tag:
-        return f"{called} has VLAN {vlan} with a tag, and {node} sends without one"
-    return f"{called} leads to {node}, and does not carry VLAN {vlan}"
+        return f"{called} carries VLAN {vlan} tagged, but {node} sends untagged frames"
+    return f"{called} connects to {node} but does not carry VLAN {vlan}"
 
 
 def said(switch: str, port: Port) -> str:
     """Format the description of a port, prefixed with the port and its switch."""
-    return f"{port.name} of {switch}: {port.description}"
+    return f"{port.name} on {switch}: {port.description}"
 
 
 def _seen(devices: Mapping[str, Device], cables: Cabling, vlan: int | None, name: str) -> Iterator[Place]:

@@ -78,7 +78,7 @@ def bond(name: str, way: Uplink | None, places: Sequence[Place], guesses: Sequen
     if 0 < len(cables) < count:
         whys.append(GUESSED_BOND_MEMBERS)
     ends = _ends(members, cables, guesses, count)
-    remarks = [] if own is None else list(_at_odds(f"{own.name} of {name}", mode, cables))
+    remarks = [] if own is None else list(_at_odds(f"{own.name} on {name}", mode, cables))
     as_one = tuple(sorted(set(ends))) if mode in _BY_HASH and len(set(ends)) > 1 else ()
     return DraftBond(
         mode=mode,
@@ -158,13 +158,13 @@ def _at_odds(called: str, mode: str, cables: Sequence[_Cable]) -> Iterator[str]:
         port, lag = one.place.port, one.place.lag
         if port is None and lag is None:
             continue
-        where = f"{(port or lag or Port(name='')).name} of {one.place.switch}"
+        where = f"{(port or lag or Port(name='')).name} on {one.place.switch}"
         if lag is None and mode in _BY_HASH:
-            yield f"{called} is {mode}, and {where} is in no group of ports: the switch must have one"
+            yield f"{called} uses {mode} mode, which requires a LAG, but {where} is not in a LAG"
         elif lag is not None and mode not in _BY_HASH:
-            yield f"{called} is {mode}, and {where} is in {lag.name}: half of the frames may be lost"
+            yield f"{called} uses {mode} mode, but {where} is in {lag.name}, so half the frames may be lost"
         elif lag is not None and lag.bundling and _MODES.get(lag.bundling) != mode:
-            yield f"{called} is {mode}, and {lag.name} of {one.place.switch} is {lag.bundling}"
+            yield f"{called} uses {mode} mode, but {lag.name} on {one.place.switch} uses {lag.bundling} mode"
 
 
 def is_of_bond(place: Place, way: Uplink | None) -> bool:

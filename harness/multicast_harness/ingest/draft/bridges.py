@@ -42,7 +42,7 @@ def behind_bridge(
     )
     mtu = (node.port_mtu, node.mtu or USUAL_MTU) if node.port_mtu is not None else None
     link = None if bond else DraftLink(between=(node.on, name), vlan=node.vlan, mtu=mtu, why=node.why)
-    why = f"behind its own bridge {bridge.name}"
+    why = f"connected through its local bridge {bridge.name}"
     moved = replace(node, on=name, vlan=None, bond={}, port_mtu=None, why=why)
     return moved, switch, link
 

@@ -85,14 +85,14 @@ def _convert(
         owner = whose(output.host, output.source, names)
         result.assumptions.extend(output.assumptions)
         if not owner and output.tool != PROXMOX:
-            result.remarks.append(f"the rules in {output.source} are of none of the nodes")
+            result.remarks.append(f"the firewall rules in {output.source} do not belong to any cluster node")
         for table in tables(output):
             if (unusable := _unusable(table)) is not None:
                 result.assumptions.extend(unusable)
             elif owner:
                 owned[owner].append(table)
             elif _deciding(table.tool, table.text, "", set()):
-                reason = "these rules match none of the nodes and are ignored; name the file after its node"
+                reason = "these rules belong to no known node and are ignored; name the file after its node"
                 result.assumptions.append(table.assume(_NOT_MODELLED, reason))
     for node in nodes:
         own = _distinct(owned[node.name], result)
@@ -103,7 +103,7 @@ def _convert(
 
 
 def _unusable(table: Table) -> list[Assumption] | None:
-    """Return the assumptions about a table that no scenario can hold, or None for any other table."""
+    """Return the assumptions about a table that scenarios do not support, or None for any other table."""
     if not table.is_complete:
         reason = "this table is truncated, so its rules are ignored"
         return [table.assume(AssumptionKind.NOT_PARSED, reason)]
@@ -125,7 +125,7 @@ def _distinct(found: Sequence[Table], result: _Result) -> list[Table]:
     for table in found:
         earlier = latest.get((table.tool, table.name))
         if earlier is not None and earlier.lines != table.lines:
-            reason = "this table is given again with different rules, and only the last version is used"
+            reason = "this table appears again with different rules, and only the last version is used"
             result.assumptions.append(earlier.assume(AssumptionKind.GUESS, reason))
         latest[table.tool, table.name] = table
     distinct: list[Table] = []
@@ -162,12 +162,14 @@ def _with_tables(node: DraftNode, own: Sequence[Table], interface: str, result: 
     for text in firewall.values():
         sets = (match["name"] for match in _SET.finditer(text))
         result.remarks.extend(
-            f"the rules of {node.name} ask the set {name}, which no lab has" for name in sets
+            f"the firewall rules of {node.name} refer to the ipset {name}, which does not exist in a lab"
+            for name in sets
         )
     if open_names:
         listed = " and ".join(sorted(open_names))
         result.remarks.append(
-            f"the rules of {node.name} name {listed}: write {INTERFACE} for the cluster's interface"
+            f"the firewall rules of {node.name} refer to {listed}; "
+            f"replace the name of the cluster interface with {INTERFACE}"
         )
     return replace(node, firewall=firewall)
 

@@ -41,7 +41,7 @@ def links(devices: Mapping[str, Device], vlan: int | None, cables: Cabling) -> I
 def remarks(devices: Mapping[str, Device], vlan: int | None, cables: Cabling) -> Iterator[str]:
     """Yield a remark for each trunk between switches that does not carry the cluster's VLAN."""
     found = (
-        f"{end.port.name} of {end.switch} leads to {end.other}, and does not carry VLAN {vlan}"
+        f"{end.port.name} on {end.switch} connects to {end.other} but does not carry VLAN {vlan}"
         for end in cable_ends(devices, cables)
         if end.port is not None and not _passes(devices, end, vlan)
     )
@@ -54,7 +54,7 @@ def _drawn(devices: Mapping[str, Device], ends: Sequence[CableEnd], vlan: int | 
     first = next(iter(passing), ends[0])
     between = (first.switch, first.other)
     lacking = {
-        end.switch: f"{end.port.name} of {end.switch}"
+        end.switch: f"{end.port.name} on {end.switch}"
         for end in reversed(ends)
         if end.port is not None and end.switch not in {one.switch for one in passing}
     }

@@ -55,8 +55,8 @@ def remarks(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> It
         below = _of(way.host.device, way.port) or USUAL_MTU
         if node.mtu > below:
             yield (
-                f"{way.interface} of {node.name} has an MTU of {node.mtu}, and {way.port} below it of {below}"
-                ": longer packets do not leave the node"
+                f"{way.interface} on {node.name} has an MTU of {node.mtu}, but the underlying interface "
+                f"{way.port} has an MTU of {below}, so the node cannot send larger packets"
             )
 
 

@@ -41,7 +41,7 @@ from multicast_harness.ingest.draft.vlan import cluster_vlan
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
 
 _ONLY_SWITCH = "sw1"
-_NOT_GIVEN = "its configuration was not given; mcast profiles lists platforms"
+_NOT_GIVEN = "placeholder, because no switch configuration was given; run mcast profiles to list platforms"
 
 
 def draft(
@@ -62,7 +62,9 @@ def draft(
     hosts = [one for one in found if is_host(one)]
     known = known_nodes(hosts, cluster)
     cables = cabling(devices, evidence.neighbours, known)
-    number, why = (vlan, "as you say") if vlan is not None else cluster_vlan(devices, hosts, cables, known)
+    number, why = (
+        (vlan, "selected by you") if vlan is not None else cluster_vlan(devices, hosts, cables, known)
+    )
     number = number if devices else None
     named = named_nodes(devices, hosts, cluster, number, cables)
     subnet = subnet_of(found, number, map(address_of, named))

@@ -100,8 +100,8 @@ def _as_one(found: Mapping[tuple[str, ...], Sequence[str]]) -> Iterator[str]:
     for switches, names in found.items():
         if switches:
             yield (
-                f"{listed(names)}: bonded to {listed(switches)}, which must be one for that (MLAG, vPC). "
-                f"Here the cables end at {switches[0]}"
+                f"{listed(names)}: a bond to {listed(switches)} requires a multi-chassis LAG (MLAG, vPC); "
+                f"this scenario connects all member links to {switches[0]}"
             )
 
 

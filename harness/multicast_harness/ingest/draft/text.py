@@ -47,9 +47,9 @@ def _lines(draft: Draft, max_speed: int) -> Iterator[str]:
     names = listed([switch.name for switch in physical or draft.switches])
     where = f"in VLAN {draft.vlan} on {names}" if draft.vlan is not None else f"on {names}"
     yield f"scenario: {_flow(f'The cluster {where}')}"
-    yield "source: what the configurations say"
+    yield "source: imported from device configurations"
     if draft.vlan is not None:
-        yield f"# The cluster's VLAN is {draft.vlan}: {draft.why_vlan}. --vlan takes another one."
+        yield f"# The cluster VLAN is {draft.vlan} ({draft.why_vlan}). Use --vlan to select a different VLAN."
     yield from (f"# {remark}" for remark in draft.remarks)
     has_bridges = any(one.settings["profile"] == _BRIDGE for one in draft.switches)
     yield f"speed: {min(max_speed, _SPEED_OF_BRIDGES if has_bridges else _SPEED)}"
@@ -70,7 +70,7 @@ def _network(draft: Draft) -> Iterator[str]:
     if draft.subnet:
         yield f"  subnet: {draft.subnet}"
     if draft.has_ring:
-        yield "  spanning_tree: on  # since the cables below form a ring"
+        yield "  spanning_tree: on  # required because the links below form a loop"
     yield SWITCHES
     for switch in draft.switches:
         yield from switch_lines(switch)
@@ -78,8 +78,8 @@ def _network(draft: Draft) -> Iterator[str]:
     yield from _links(draft.links)
 
 
-_GUESSED_CABLES = "a guess: please say where its cables end"
-SWITCHES = "  switches:  # read from the configurations, and written anew when they are imported again"
+_GUESSED_CABLES = "guessed: check which switches the bond members are connected to"
+SWITCHES = "  switches:  # imported from the configurations; updated when you run mcast import again"
 
 
 def switch_lines(switch: DraftSwitch) -> Iterator[str]:
@@ -92,9 +92,9 @@ def switch_lines(switch: DraftSwitch) -> Iterator[str]:
 
 def _nodes(nodes: tuple[DraftNode, ...]) -> Iterator[str]:
     if any(not node.why for node in nodes):
-        yield "  # Please say where the nodes are plugged in: what has no port behind it is a guess."
+        yield "  # Check where each node is connected. Entries with no port in their comment are guesses."
     if made_up := [node.name for node in nodes if node.has_made_up_address]:
-        yield f"  # Addresses that are made up, as no file has them: those of {listed(made_up)}."
+        yield f"  # The input has no address for {listed(made_up)}, so placeholder addresses were assigned."
     yield "  nodes:"
     for node in nodes:
         yield from node_lines(node)
@@ -129,7 +129,7 @@ def _links(links: tuple[DraftLink, ...]) -> Iterator[str]:
     if not links:
         return
     if any(not link.why for link in links):
-        yield "  # Please check the cables between the switches: what has no port behind it is a guess."
+        yield "  # Check the links between the switches. Entries with no port in their comment are guesses."
     yield "  links:"
     yield from map(link_line, links)
 
@@ -178,7 +178,7 @@ def _change_over(draft: Draft) -> Iterator[str]:
             carries = ends[int(str(bond.get("primary", "eno1")).removeprefix("eno")) - 1]
             if ends.count(carries) == 1:
                 yield "timeline:"
-                why = "whoever has two cables should not notice"
+                why = "the bond should fail over to its other link"
                 yield f"  - {{at: {_FAILS}, link_down: {_flow((name, carries))}}}  # {why}"
                 return
 

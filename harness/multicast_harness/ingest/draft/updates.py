@@ -74,7 +74,10 @@ def _update(
     network = mapping(scenario.get("network"))
     old = mapping(network.get("switches"))
     if not old:
-        raise _error(file, "this file has no switches under network to update; choose another name with -o")
+        raise _error(
+            file,
+            "cannot update this file: it has no network.switches section; use -o to write to another file",
+        )
     switches = dict(old)
     blocks: dict[KeyPath, Sequence[str]] = {}
     had = items(scenario.get("assumptions"))
@@ -119,7 +122,9 @@ def _update(
     if record or normalized(wanted) != normalized(scenario):  # an up-to-date file gets no record
         text = with_record(text, new_record | _switch_record(imported))
     if normalized(_scenario(text)) != normalized(wanted):
-        raise _error(file, "the layout of this file cannot be updated safely; choose another name with -o")
+        raise _error(
+            file, "cannot update this file safely because of its YAML layout; use -o to write to another file"
+        )
     return _Update(
         text=text.replace("\n", "\r\n") if "\r\n" in before else text,
         changes=tuple(changes),
@@ -175,7 +180,7 @@ def _error(file: Path, message: str) -> ScenarioError:
 
 
 def _editable(before: str) -> str:
-    """Return the text with Unix line ends, and repaired as the loader does if it is not YAML otherwise."""
+    """Return the text with Unix line endings, and with the loader's repairs if it needs them."""
     text = before.removeprefix("\ufeff").replace("\r\n", "\n").replace("\r", "\n")
     typed = as_typed(text)
     return text if _without_comments(typed) == _without_comments(text) else typed
@@ -186,7 +191,7 @@ def _without_comments(text: str) -> str:
 
 
 def _is_needed(placeholder: DraftSwitch, draft: Draft, old: Data) -> bool:
-    """Return whether the bond of a new bridge ends at the switch that stands for an unknown one."""
+    """Return whether the bond of a new bridge is connected to the placeholder for an unknown switch."""
     new = (switch for switch in draft.switches if switch.name not in old)
     return any(placeholder.name in compare.attached_to({"bond": switch.bond}) for switch in new)
 

@@ -30,7 +30,7 @@ def cluster_vlan(
     declared = {vlan.number: vlan.name for device in devices.values() for vlan in device.vlans.values()}
     called = [number for number, name in declared.items() if _OF_CLUSTERS.search(name)]
     if called:
-        return called[0], f'it is called "{declared[called[0]]}"'
+        return called[0], f'it is named "{declared[called[0]]}"'
     used = Counter(port.vlan for device in devices.values() for port in access_ports(device))
     del used[None]
     if used:
@@ -48,11 +48,14 @@ def _by_address(
     for name, device in devices.items():
         for one in device.routed.values():
             if one.vlan is not None and any(is_in(address, one.address) for address in nodes.values()):
-                return one.vlan, f"{one.name} of {name} has {one.address}, and the cluster's nodes are in it"
+                return (
+                    one.vlan,
+                    f"{one.name} on {name} has the address {one.address}, in the cluster nodes' subnet",
+                )
     for name, address in nodes.items():
         way = uplink(hosts, "", address) if address else None
         if way is not None and way.vlan is not None:
-            return way.vlan, f"{name} has {address} there, by its own configuration"
+            return way.vlan, f"the host configuration of {name} puts {address} in this VLAN"
     return None
 
 
@@ -62,7 +65,7 @@ def _by_ports(
     """Find the VLAN from the ports of the nodes, if they are all in the same VLAN."""
     found = set(_vlans_of_ports(devices, cables, nodes))
     number = found.pop() if len(found) == 1 else None
-    return None if number is None else (number, "the ports of the cluster's nodes are in it")
+    return None if number is None else (number, "the switch ports of the cluster nodes are in this VLAN")
 
 
 def _vlans_of_ports(

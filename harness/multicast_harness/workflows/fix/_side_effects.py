@@ -1,4 +1,4 @@
-"""Effects of a fix on traffic that the scenario does not contain, and that its proof therefore omits."""
+"""Side effects of a fix on traffic that is not part of the scenario and is therefore not evaluated."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
             and bridge.behaviour[Dialect.IGMP].snooping
         ):
             reason = (
-                f"the proof covers only VLAN {vlan}; if a snooping Linux bridge also carries other VLANs, "
-                f"they {SHARED_QUERIER_STATE}, and the new querier can stop multicast in them"
+                f"the fix was evaluated only for VLAN {vlan}; if a snooping Linux bridge also carries "
+                f"other VLANs, they {SHARED_QUERIER_STATE}, and the new querier can stop multicast in them"
             )
             section = "bridges" if bridge.chassis in variant.scenario.network.bridges else "switches"
             place = variant.where(("network", section, bridge.chassis)).problem(reason)

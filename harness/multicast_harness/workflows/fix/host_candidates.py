@@ -18,23 +18,23 @@ def of_hosts(network: Network) -> Iterator[Move]:
         loc = ("network", "nodes", name)
         if nodes.rp_filter == 1:
             change = ((*loc, "rp_filter"), "2")
-            yield Move(text=f"a loose reverse path filter on {name}", risk=Risk.NONE, changes=(change,))
+            yield Move(text=f"use loose reverse path filtering on {name}", risk=Risk.NONE, changes=(change,))
         for nic in nodes.nics or ():
             if nic != nodes.default_nic:
                 change = ((*loc, "default_route"), nic)
-                yield Move(text=f"the default route of {name} by {nic}", risk=Risk.SOME, changes=(change,))
+                yield Move(
+                    text=f"move the default route of {name} to {nic}", risk=Risk.SOME, changes=(change,)
+                )
         if nodes.querier is not None and nodes.count is None:
             highest = network.subnet[-2]
-            text = f"the address {highest} for {name}, whose querier then yields to the routers"
+            text = f"change the address of {name} to {highest} so that the routers win the querier election"
             yield Move(text=text, risk=Risk.SOME, changes=(((*loc, "address"), str(highest)),))
         if nodes.igmp_version is not None:
             change = ((*loc, "igmp_version"), "null")
-            yield Move(
-                text=f"{name} follows the querier's version of IGMP", risk=Risk.NONE, changes=(change,)
-            )
+            yield Move(text=f"stop forcing the IGMP version on {name}", risk=Risk.NONE, changes=(change,))
         if nodes.igmp_max_memberships is not None:
             change = ((*loc, "igmp_max_memberships"), str(_MANY_MEMBERSHIPS))
-            text = f"up to {_MANY_MEMBERSHIPS} memberships of a socket on {name}"
+            text = f"allow {_MANY_MEMBERSHIPS} group memberships per socket on {name}"
             yield Move(text=text, risk=Risk.NONE, changes=(change,))
     yield from _bonds(network)
     yield from _firewalls(network.nodes)
@@ -47,7 +47,7 @@ def _bonds(network: Network) -> Iterator[Move]:
             bond: Bond | None = entry.bond
             if bond is not None and bond.mode is BondMode.LACP and bond.lacp_rate is LacpRate.SLOW:
                 change = (("network", section, name, "bond", "lacp_rate"), LacpRate.FAST.value)
-                text = f"lacp_rate fast on {name} and its switch"
+                text = f"set lacp_rate to fast on {name} and its switch"
                 yield Move(text=text, risk=Risk.NONE, changes=(change,))
 
 
@@ -63,12 +63,12 @@ def _firewalls(entries: Mapping[str, Nodes]) -> Iterator[Move]:
 
 def _firewall(names: Sequence[str], before: Sequence[str]) -> Iterator[Move]:
     places = [("network", "nodes", name, "firewall", "iptables") for name in names]
-    whose = " and ".join(part for part in (", ".join(names[:-1]), names[-1]) if part)
-    for what, rules in (
+    nodes = " and ".join(part for part in (", ".join(names[:-1]), names[-1]) if part)
+    for traffic, rules in (
         ("IGMP", ("-I INPUT -p igmp -j ACCEPT", "-I OUTPUT -p igmp -j ACCEPT")),
         ("multicast", ("-I INPUT -m addrtype --dst-type MULTICAST -j ACCEPT",)),
-        ("the cluster's ports", ("-I INPUT -p udp --dport 5404:5405 -j ACCEPT",)),
+        ("the cluster's UDP ports", ("-I INPUT -p udp --dport 5404:5405 -j ACCEPT",)),
     ):
         written = f"[{', '.join(json.dumps(rule) for rule in (*before, *rules))}]"
         changes = tuple((place, written) for place in places)
-        yield Move(text=f"the firewall of {whose} accepts {what}", risk=Risk.NONE, changes=changes)
+        yield Move(text=f"allow {traffic} in the firewall of {nodes}", risk=Risk.NONE, changes=changes)

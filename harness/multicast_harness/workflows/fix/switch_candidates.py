@@ -67,26 +67,26 @@ def _of_domain(loc: Place, switches: tuple[PlanSwitch, ...], where: str) -> Iter
     of_mld = [one.behaviour.get(Dialect.MLD) for one in switches]
     if any(one is not None and one.snooping and one.querier is None for one in of_mld):
         change = ((*loc, "mld", "querier"), "on")
-        yield Move(text=f"a querier of MLD on {where}", risk=Risk.NONE, changes=(change,))
+        yield Move(text=f"enable an MLD querier on {where}", risk=Risk.NONE, changes=(change,))
     behaviours = [one.behaviour[Dialect.IGMP] for one in switches]
     if not all(one.snooping for one in behaviours):
-        text = f"snooping on {where}"
+        text = f"enable snooping on {where}"
         yield Move(text=text, risk=Risk.SOME, changes=(((*loc, "snooping"), "on"),))
     if not any(one.snooping for one in behaviours):
         changes = (((*loc, "snooping"), "on"), ((*loc, "querier"), "on"))
-        yield Move(text=f"snooping with a querier on {where}", risk=Risk.SOME, changes=changes)
+        yield Move(text=f"enable snooping and a querier on {where}", risk=Risk.SOME, changes=changes)
         return
     queriers = [one.querier for one in behaviours]
     if not all(queriers):
-        yield Move(text=f"a querier on {where}", risk=Risk.NONE, changes=(((*loc, "querier"), "on"),))
+        yield Move(text=f"enable a querier on {where}", risk=Risk.NONE, changes=(((*loc, "querier"), "on"),))
     elif any(one is not None and one.address.is_unspecified for one in queriers):
         change = ((*loc, "querier", "address"), "null")
-        yield Move(text=f"an address for the querier of {where}", risk=Risk.NONE, changes=(change,))
+        yield Move(text=f"give the querier on {where} a source address", risk=Risk.NONE, changes=(change,))
     yield Move(
-        text=f"snooping off on {where}",
+        text=f"disable snooping on {where}",
         risk=Risk.MUCH,
         changes=(((*loc, "snooping"), "off"),),
-        about="all multicast then loads every port",
+        about="all multicast is then flooded to every port",
     )
 
 
@@ -104,10 +104,14 @@ def _taken_back(place: Place, entry: BaseModel, where: str) -> Iterator[Move]:
     for key in sorted(entry.model_fields_set - _NO_SETTINGS):
         value = getattr(entry, key)
         if isinstance(value, BaseModel):
-            yield from _taken_back((*place, key), value, f"the {key} of {where}")
+            yield from _taken_back(
+                (*place, key), value, f"the {'MLD settings' if key == 'mld' else key} of {where}"
+            )
         elif value is not None and key not in {"snooping", "querier"}:  # these have dedicated changes
             risk = Risk.NONE if key in _TIMES else Risk.SOME
-            yield Move(text=f"{key} as shipped on {where}", risk=risk, changes=(((*place, key), "null"),))
+            yield Move(
+                text=f"reset {key} to its default on {where}", risk=risk, changes=(((*place, key), "null"),)
+            )
 
 
 def _links(network: Network) -> Iterator[Move]:
@@ -115,7 +119,11 @@ def _links(network: Network) -> Iterator[Move]:
     for index, link in enumerate(network.links if isinstance(network.links, tuple) else ()):
         if isinstance(link, Link) and link.vlans is not None:
             change = (("network", "links", index, "vlans"), "null")
-            yield Move(text=f"all VLANs on {' - '.join(link.between)}", risk=Risk.NONE, changes=(change,))
+            yield Move(
+                text=f"allow all VLANs on the link {' - '.join(link.between)}",
+                risk=Risk.NONE,
+                changes=(change,),
+            )
 
 
 def _queriers(network: Network, plan: Plan) -> Iterator[Move]:
@@ -124,7 +132,7 @@ def _queriers(network: Network, plan: Plan) -> Iterator[Move]:
         return
     for name in network.routers:
         change = (("network", "routers", name, "querier", "ignores_queries"), "off-subnet")
-        text = f"{name} ignores queries of other subnets"
+        text = f"configure {name} to ignore queries from other subnets"
         yield Move(text=text, risk=Risk.SOME, changes=(change,))
 
 
@@ -142,7 +150,9 @@ def _more_often(network: Network, plan: Plan) -> Iterator[Move]:
                 if isinstance(written, BaseModel)
                 else ((*place, "querier"), f"{{query_interval: {often}}}")
             )
-            yield Move(text=f"a query every {often[:-1]} s from {where}", risk=Risk.NONE, changes=(change,))
+            yield Move(
+                text=f"set the query interval to {often[:-1]} s on {where}", risk=Risk.NONE, changes=(change,)
+            )
 
 
 def _asking(network: Network, plan: Plan) -> Iterator[tuple[Place, object, QuerierConfig, str]]:
@@ -167,10 +177,10 @@ def _sizes(network: Network, plan: Plan) -> Iterator[Move]:
         return
     written = list(_written_mtus(network))
     yield Move(
-        text=f"an MTU of {max(mtus)} on every port and node",
+        text=f"set the MTU to {max(mtus)} on every port and node",
         risk=Risk.SOME,
         changes=((("network", "mtu"), str(max(mtus))), *((place, "null") for place in written)),
-        about="every device on the way must take it",
+        about="every device on the path must support this MTU",
     )
 
 
@@ -191,10 +201,10 @@ def _routers(network: Network) -> Iterator[Move]:
         if router.nics is not None and router.routes is not True:
             change = (("network", "routers", name, "routes"), "on")
             yield Move(
-                text=f"multicast routing on {name}",
+                text=f"enable multicast routing on {name}",
                 risk=Risk.SOME,
                 changes=(change,),
-                about="every group then goes to every network",
+                about="every group is then forwarded to every network",
             )
 
 
@@ -202,4 +212,6 @@ def _vxlans(network: Network) -> Iterator[Move]:
     for name, vxlan in network.vxlans.items():
         if vxlan.on_port:
             change = (("network", "vxlans", name, "on_port"), "null")
-            yield Move(text=f"{name} on every hypervisor's bridge", risk=Risk.NONE, changes=(change,))
+            yield Move(
+                text=f"attach {name} to the bridge on every hypervisor", risk=Risk.NONE, changes=(change,)
+            )

@@ -32,7 +32,9 @@ def of_groups(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
         if group is not None and group.version == _IPV4 and (group not in _ORGANISATION or group in shared):
             own = _ORGANISATION[_FIRST_GROUP + number]
             change = (("traffic", name, "group"), str(own))
-            yield Move(text=f"{own} as the group of {name}", risk=Risk.SOME, changes=(change,))
+            yield Move(
+                text=f"change the multicast group of {name} to {own}", risk=Risk.SOME, changes=(change,)
+            )
 
 
 def of_sizes(variant: LoadedVariant) -> Iterator[Move]:
@@ -42,7 +44,9 @@ def of_sizes(variant: LoadedVariant) -> Iterator[Move]:
         for mtu in (_DEFAULT_MTU, _SMALLER_MTU):
             if size is not None and size > mtu - _HEADERS:
                 change = (("traffic", name, "size"), str(mtu - _HEADERS))
-                yield Move(text=f"packets of {mtu} bytes in {name}", risk=Risk.SOME, changes=(change,))
+                yield Move(
+                    text=f"reduce the packet size of {name} to {mtu} bytes", risk=Risk.SOME, changes=(change,)
+                )
 
 
 def of_clusters(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
@@ -54,19 +58,21 @@ def of_clusters(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
         place, tool = ("traffic", name), tools[name]
         if use.except_:
             change = ((*place, "except"), "null")
-            yield Move(text=f"one configuration for all nodes of {name}", risk=Risk.NONE, changes=(change,))
+            yield Move(
+                text=f"use the same configuration on all nodes of {name}", risk=Risk.NONE, changes=(change,)
+            )
         networks = len({host.node or host.name for host in plan.routers if host.forwards}) + 1
         if tool.hops < networks and tool.transport.needs_multicast:
             change = ((*place, "ttl"), str(networks))
-            yield Move(text=f"ttl {networks} in {name}", risk=Risk.NONE, changes=(change,))
+            yield Move(text=f"set ttl to {networks} for {name}", risk=Risk.NONE, changes=(change,))
         if tool.net_mtu > _DEFAULT_MTU:
             change = ((*place, "netmtu"), str(_DEFAULT_MTU))
-            yield Move(text=f"netmtu {_DEFAULT_MTU} in {name}", risk=Risk.NONE, changes=(change,))
+            yield Move(text=f"set netmtu to {_DEFAULT_MTU} for {name}", risk=Risk.NONE, changes=(change,))
         if tool.transport.needs_multicast:
             count = len(tool.hosts)
-            more = f"; not recommended above {_MOST_UNICAST} nodes" if count > _MOST_UNICAST else ""
+            more = f"; not recommended for more than {_MOST_UNICAST} nodes" if count > _MOST_UNICAST else ""
             yield Move(
-                text=f"transport udpu in {name}",
+                text=f"switch {name} to unicast (transport udpu)",
                 risk=Risk.MUCH,
                 changes=(((*place, "transport"), "udpu"),),
                 about=f"every message is sent {count - 1} times{more}",

@@ -38,7 +38,9 @@ def of_vlans(network: Network) -> Iterator[Move]:
         if port.vlan != most:
             written = [word.format(vlan=most) for word in port.words]
             value = json.dumps(written) if len(written) > 1 else written[0]
-            yield Move(text=f"{port.name} in VLAN {most}", risk=Risk.NONE, changes=((port.place, value),))
+            yield Move(
+                text=f"move {port.name} to VLAN {most}", risk=Risk.NONE, changes=((port.place, value),)
+            )
 
 
 def _nodes(network: Network) -> Iterator[_Port]:

@@ -29,7 +29,7 @@ _TOLERANCE_S = 30
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Difference:
-    """One simulated hour before and after the change. The pairs of earlier hours are not repeated."""
+    """One simulated hour before and after the change. Pairs from earlier runs are omitted."""
 
     today: Situation
     planned: Situation
@@ -52,7 +52,7 @@ class Comparison:
 
     @property
     def is_blind(self) -> bool:
-        """Whether a pair fails both before and after the change, so that further harm would not show."""
+        """Whether a pair fails both before and after the change, which would mask a regression."""
         today, planned = self.differences[0].today.losses, self.differences[0].planned.losses
         return any(
             min(loss.lasts_s, planned[pair].lasts_s) > HOUR_S / 2
@@ -67,7 +67,9 @@ def compare(network: Network, campaign: Campaign, on_progress: Callable[[str], N
     with closing(situations((network.today, network.planned), campaign)) as predicted:
         for situation in predicted:
             simulated.append(situation)
-            on_progress(f"restart of {situation.restarted}" if situation.restarted else "one hour")
+            on_progress(
+                f"restart of {situation.restarted}" if situation.restarted else "one hour without a restart"
+            )
     half = len(network.today.switches) + 1
     today = {situation.restarted: situation for situation in simulated[:half]}
     differences: list[Difference] = []
@@ -91,7 +93,7 @@ def compare(network: Network, campaign: Campaign, on_progress: Callable[[str], N
 
 
 def _transition(network: Network, campaign: Campaign) -> tuple[Way, ...]:
-    """Simulate the moment of the change. That is possible only if all hosts and links stay in place."""
+    """Simulate applying the change. This is possible only if all hosts and links stay in place."""
     today, planned = (
         (
             [(node.name, node.on, node.vlan) for node in side.nodes],
@@ -112,7 +114,7 @@ def _is_worse(today: Situation, planned: dict[Pair, Loss], pair: Pair) -> bool:
 
 
 def _removed(pair: Pair, planned: Situation) -> Loss:
-    """Return the loss of a pair one of whose hosts has left the VLAN."""
+    """Return the loss for a pair in which at least one host has left the VLAN."""
     hosts = [name for name in pair if name not in planned.nodes]
     verb = "is" if len(hosts) == 1 else "are"
     return Loss(at_s=0, lasts_s=HOUR_S, why=f"{' and '.join(hosts)} {verb} no longer in this VLAN")

@@ -55,7 +55,7 @@ def unverified_rules(old: Sequence[HostRules], new: Sequence[HostRules]) -> Iter
 
 
 def _rules(tables: Sequence[HostRules]) -> Iterator[tuple[str, Unverified]]:
-    reason = "firewall rules are not evaluated for the cluster's own addresses and ports"
+    reason = "firewall rules are not evaluated against the cluster's actual addresses and ports"
     for table in tables:
         for text, number in zip(table.lines, table.numbers or (0,) * len(table.lines), strict=True):
             yield text.strip(), Unverified(file=table.source, line=number, text=quote(text), reason=reason)

@@ -187,10 +187,10 @@ class ChangeCheck:
         )
 
     def _limit(self, comparison: Comparison) -> str:
-        """Return why a simulation without a regression does not show that the change is safe, if so."""
+        """Return why a simulation without regressions is inconclusive, or "" if it is conclusive."""
         network = comparison.network
         if comparison.is_blind:
-            return "loses multicast in the model already, which hides further harm"
+            return "already loses multicast in the model before the change, which could mask a regression"
         endpoints = self._inventory.endpoints.get(network.vlans[0], ())
         if network.loses_querier and any(port.is_trunk for _, port in endpoints):
             return "loses its last querier, and switches or bridges behind its trunks may depend on it"
@@ -222,7 +222,9 @@ class ChangeCheck:
         )
         if not obstacles or not self._simulated_lines:
             return []
-        return self._doubt(f"the effect depends on {obstacles[0].location}: {obstacles[0].reason}")
+        return self._doubt(
+            f"the effect of this change depends on {obstacles[0].location}: {obstacles[0].reason}"
+        )
 
 
 def _interferes(assumption: Assumption) -> bool:

@@ -17,7 +17,7 @@ from multicast_harness.workflows.rollout._line_diff import Change, Unverified
 
 _SNOOPING = re.compile(r"(?:mc|multicast[-_ .]?|mcast[-_])(?:snoop|querier)", re.IGNORECASE)
 _COMPARED = re.compile(r"(?:connection\.id|id|NAME) ?[:=]|bridge[-_]vids ")
-"""Connection names and VLAN lists, whose whole effect shows in the parsed interfaces."""
+"""Connection names and VLAN lists, whose effect is fully captured by the parsed interfaces."""
 
 
 def is_snooping_change(change: Change) -> bool:
@@ -36,7 +36,8 @@ def unverified_lines(
     is_intact = _keeps_interfaces(old.device, new.device, inventory)
     is_simulated = is_intact and _bridges_are_simulated(old, new, inventory)
     added = _interface_names(new.device) - _interface_names(old.device)
-    reason = "cluster settings are" if old.device.cluster is not None else "this host setting is"
+    is_cluster = old.device.cluster is not None
+    reason = "cluster settings are not evaluated" if is_cluster else "this host setting is not evaluated"
     reported = False
     for change in changes:
         setting = change.setting
@@ -48,10 +49,11 @@ def unverified_lines(
         is_harmless = is_intact and (is_compared or (is_new and setting.impact is not Impact.UNMODELLED))
         if not (is_harmless or (is_simulated and is_snooping_change(change))):
             reported = True
-            yield change.unverified(f"{reason} not evaluated" if setting.is_used else "")
+            yield change.unverified(reason if setting.is_used else "")
     if not is_intact and not reported:
         yield Unverified(
-            file=new.ledger.source, reason="the file's meaning changes, and this is not evaluated"
+            file=new.ledger.source,
+            reason="the resulting host configuration changes in a way that is not evaluated",
         )
 
 

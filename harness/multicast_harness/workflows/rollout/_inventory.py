@@ -1,4 +1,4 @@
-"""Which ports and VLANs of the current network are in use. A change elsewhere cannot affect any traffic."""
+"""The ports and VLANs that are in use in the current network. Other changes cannot affect traffic."""
 
 from __future__ import annotations
 
@@ -115,7 +115,7 @@ class Inventory:
         is_blank = not (port.description or port.lag or port.members or interface.is_trunk)
         if is_blank and interface.untagged == DEFAULT_VLAN and port.mode != "routed":
             sources = [node.why for node in self.cluster.nodes] + [link.why for link in self.cluster.links]
-            return self.cluster_vlan == DEFAULT_VLAN and not all(sources)  # a guessed cable may end here
+            return self.cluster_vlan == DEFAULT_VLAN and not all(sources)  # a guessed link may end here
         return True
 
 
@@ -138,7 +138,7 @@ def names_any(description: str, names: Collection[str]) -> bool:
 def with_old_cabling(name: str, old: Device, new: Configuration, in_use: Collection[str]) -> Configuration:
     """Return the new configuration with the old host name and descriptions, and with unused ports unchanged.
 
-    Descriptions tell the importer where the cables are, but editing a description does not move a cable.
+    The importer infers links from port descriptions, but editing a description does not change a link.
     """
 
     def carried_over(before: Mapping[str, Port], after: Mapping[str, Port]) -> dict[str, Port]:

@@ -45,7 +45,7 @@ class Unverified:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Setting:
-    """One setting of a configuration, with what the ledger knows about its line."""
+    """One setting of a configuration, with the status and impact of its line."""
 
     file: str
     line: Line
@@ -57,7 +57,7 @@ class Setting:
 
     @property
     def key(self) -> Hashable:
-        """Return what must be equal for the setting to count as unchanged."""
+        """Return the value that is compared to decide whether the setting has changed."""
         return self.clause, self.impact
 
 

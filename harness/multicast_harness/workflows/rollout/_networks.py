@@ -19,14 +19,14 @@ from multicast_harness.workflows.rollout._inventory import Inventory, names_any
 from multicast_harness.workflows.rollout._switch_differences import multicast_settings
 
 MAX_HOSTS_PER_SWITCH = 3
-"""Outside the cluster, this many ports of each switch stand for all hosts of a VLAN."""
+"""Outside the cluster, this many ports per switch are sampled to represent the hosts of a VLAN."""
 
 _Endpoint = tuple[str, Interface]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Network:
-    """One network before and after the change. It stands for all ``vlans``, which are configured alike."""
+    """One network before and after the change. It represents all ``vlans``, which have equal settings."""
 
     vlans: tuple[int, ...]
     today: Draft
@@ -35,7 +35,7 @@ class Network:
 
     @property
     def is_changed(self) -> bool:
-        """Whether the model sees any difference."""
+        """Whether the change alters the modelled network."""
         return network_text(self.today) != network_text(self.planned)
 
     @property
@@ -116,7 +116,7 @@ class OtherVlans:
         return Network(vlans=vlans, today=today, planned=planned)
 
     def _has_other_hosts(self, endpoints: Sequence[_Endpoint]) -> bool:
-        """Whether the cluster's VLAN has hosts that the simulation of the cluster does not stand for."""
+        """Whether the cluster's VLAN has hosts that the simulation of the cluster does not represent."""
         names = [node.name for node in self._inventory.cluster.nodes]
         with_nodes = [switch for switch, port in endpoints if self._leads_to(switch, port, names)]
         if not self._inventory.cluster_uses_multicast:

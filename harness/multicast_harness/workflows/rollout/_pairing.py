@@ -84,7 +84,7 @@ def _file_problem(old: InputFile | None, new: InputFile | None) -> Unverified | 
         if kinds[0] != kinds[1]:
             reason = "the file no longer describes the same devices"
         elif cables[0] and not cables[0] >= cables[1]:
-            reason = "a neighbour disappears or moves, and changes of cabling are not evaluated"
+            reason = "a neighbour has disappeared or moved, and cabling changes are not evaluated"
     elif not reason and not present[0].is_neighbour_table:
-        reason = "the file is missing from the new set" if new is None else "a new file is not evaluated"
+        reason = "the file is missing after the change" if new is None else "new files are not evaluated"
     return Unverified(file=str(present[0].path), reason=reason) if reason else None

@@ -1,4 +1,4 @@
-"""The parsed files of one side of a change."""
+"""The parsed input files from before or after a change."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from multicast_harness.scenario.cluster_config.model import ClusterConfig
 class InputFile:
     """One file and what was parsed from it. ``name`` is its path relative to the snapshot's folder.
 
-    ``problem`` says why the file could not be used. ``digest`` is empty if it could not be read at all.
+    ``problem`` explains why the file could not be used. ``digest`` is empty if it could not be read at all.
     ``output_lines`` are the numbers of the lines that belong to firewall listings or neighbour tables.
     """
 

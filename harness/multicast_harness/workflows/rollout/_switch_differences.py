@@ -60,7 +60,7 @@ def concerns(switch: str, old: Device, new: Device, inventory: Inventory) -> Ite
         yield Concern(
             Topic.OTHER,
             (),
-            "the software release or model changes, and its defaults may too",
+            "the software release or switch model changes, so the default settings may change too",
             "^ver(?:sion)? ",
         )
     before, after = inventory.in_use[switch], interfaces(new)
@@ -84,22 +84,26 @@ def _find(device: Device, name: str) -> Port | None:
 def _used_port(old: Interface, new: Interface | None, inventory: Inventory) -> Iterator[Concern]:
     name = old.port.name
     if new is None or (new.port.mode == "routed" and old.port.mode != "routed"):
-        yield Concern(Topic.OTHER, (name,), f"{name} is in use and is no longer a switch port")
+        yield Concern(Topic.OTHER, (name,), f"{name} is in use but would no longer be a switch port")
         return
     if not new.is_up:
-        yield Concern(Topic.OTHER, (name, old.port.lag, *old.port.members), f"{name} is in use and goes down")
+        yield Concern(
+            Topic.OTHER, (name, old.port.lag, *old.port.members), f"{name} is in use but would be shut down"
+        )
     if _aggregation(old.port) != _aggregation(new.port):
-        yield Concern(Topic.OTHER, (name, *old.port.members, *new.port.members), f"the LAG of {name} changes")
+        yield Concern(
+            Topic.OTHER, (name, *old.port.members, *new.port.members), f"the LAG settings of {name} change"
+        )
     if _options(old.port) != _options(new.port):
         tagging = {
             key for key, _ in _options(old.port).items() ^ _options(new.port).items()
         } & PER_PORT.keys()
-        reason = f"the tagging on {name} changes" if tagging else f"the settings of {name} change"
+        reason = f"VLAN tagging on {name} changes" if tagging else f"a setting of {name} changes"
         yield Concern(Topic.VLAN if tagging else Topic.OTHER, (name,), f"{reason}, which is not modelled")
     size, new_size = (found.device.longest_packet(found.port) for found in (old, new))
     was_default = old.port.mtu is None and old.group.mtu is None and old.device.mtu is None
     if new_size < size or (was_default and size < new_size < _JUMBO - new.device.header):
-        reason = "the MTU may become smaller, and the size of the cluster's packets is not evaluated"
+        reason = "the MTU may decrease, and the cluster's packet size is not evaluated"
         yield Concern(Topic.MTU, (name,), reason)
     elif new_size != size and old.group.settings.get("multi_chassis"):
         yield Concern(Topic.MTU, (name,), f"the MTU of {name} must match on both switches of the MLAG pair")
@@ -129,7 +133,9 @@ def _member(old: Interface, new: Interface) -> Iterator[Concern]:
         if value != getattr(old.port, field) and value not in {getattr(new.group, field), None, ""}:
             siblings = Interface(new.device, new.group).members
             if topic is Topic.VLAN or new.group.mtu is not None or any(s.mtu != value for s in siblings):
-                yield Concern(topic, (old.port.name,), f"{old.port.name} no longer matches its LAG")
+                yield Concern(
+                    topic, (old.port.name,), f"the settings of {old.port.name} no longer match its LAG"
+                )
 
 
 def _membership(old: Interface, new: Interface, inventory: Inventory) -> Iterator[Concern]:
@@ -142,12 +148,16 @@ def _membership(old: Interface, new: Interface, inventory: Inventory) -> Iterato
     if lost:
         subjects = (name, *old.port.members, *map(vlan_subject, lost))
         more = f" and {len(lost) - 1} more" if len(lost) > 1 else ""
-        yield Concern(Topic.VLAN, subjects, f"{name} is in use and loses VLAN {lost[0]}{more}")
+        yield Concern(
+            Topic.VLAN, subjects, f"{name} is in use but would no longer carry VLAN {lost[0]}{more}"
+        )
     elif old.untagged != new.untagged or (
         old.is_trunk and (old.port.native is None) != (new.port.native is None)
     ):
         subjects = (name, *old.port.members, vlan_subject(old.untagged), vlan_subject(new.untagged))
-        yield Concern(Topic.VLAN, subjects, f"the untagged VLAN of {name} changes, and tags are not modelled")
+        yield Concern(
+            Topic.VLAN, subjects, f"the untagged VLAN of {name} changes, and VLAN tagging is not modelled"
+        )
 
 
 def _is_lost(old: Interface, new: Interface, vlan: int) -> bool:
@@ -169,20 +179,20 @@ def _unused_port(switch: str, new: Interface, old: Port | None, inventory: Inven
     if new.port.lag in inventory.in_use[switch]:
         yield Concern(Topic.OTHER, (name,), f"{name} joins a LAG that is in use")
     elif names_any(new.port.description, inventory.device_names):
-        yield Concern(Topic.OTHER, (name,), f"{name} adds a link, and changes of cabling are not evaluated")
+        yield Concern(Topic.OTHER, (name,), f"{name} adds a link, and cabling changes are not evaluated")
 
 
 def _vlans(old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]:
     for number in sorted(inventory.active_vlans & old.vlans.keys()):
         before, after, subjects = old.vlans[number], new.vlans.get(number), (vlan_subject(number),)
         if after is None:
-            yield Concern(Topic.VLAN, subjects, f"VLAN {number} is in use and is deleted")
+            yield Concern(Topic.VLAN, subjects, f"VLAN {number} is in use but would be deleted")
         elif before.is_down != after.is_down or before.trunk_groups != after.trunk_groups:
             yield Concern(Topic.OTHER, subjects, f"the state of VLAN {number} is not modelled")
         elif any(name in old.bridges for name in {*before.tagged} ^ {*after.tagged}):
-            yield Concern(Topic.VLAN, subjects, f"the bridge's own membership in VLAN {number} changes")
+            yield Concern(Topic.VLAN, subjects, f"the bridge interface joins or leaves VLAN {number}")
         elif before.mtu != after.mtu and (after.mtu or 0) < (before.mtu or _JUMBO):
-            yield Concern(Topic.MTU, subjects, f"the MTU of VLAN {number} may become smaller")
+            yield Concern(Topic.MTU, subjects, f"the MTU of VLAN {number} may decrease")
 
 
 def _routed(old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]:
@@ -198,13 +208,17 @@ def _routed(old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]
         elif any(
             (now or 0) < (was or 0) for was, now in ((before.mtu, after.mtu), (before.ip_mtu, after.ip_mtu))
         ):
-            yield Concern(Topic.MTU, (before.subject,), f"the MTU of {name} becomes smaller")
+            yield Concern(Topic.MTU, (before.subject,), f"the MTU of {name} decreases")
     for name, after in new.routed.items():
         had_address = (
             name in old.routed and not old.routed[name].is_down and old.routed[name].address != "none"
         )
         if not (had_address or after.is_down) and inventory.is_conflicting(after.address, old):
-            yield Concern(Topic.OTHER, (after.subject,), f"the address of {name} conflicts with one in use")
+            yield Concern(
+                Topic.OTHER,
+                (after.subject,),
+                f"the address of {name} conflicts with an address or subnet in use",
+            )
 
 
 def _reachability(interface: Routed) -> tuple[object, ...]:
@@ -216,7 +230,7 @@ def _bridges(old: Device, new: Device) -> Iterator[Concern]:
     for name, before in old.bridges.items():
         after = new.bridges.get(name)
         if after is None or (before.vlan_aware, before.address) != (after.vlan_aware, after.address):
-            yield Concern(Topic.OTHER, (), f"the bridge {name} changes")
+            yield Concern(Topic.OTHER, (), f"the configuration of bridge {name} changes")
             continue
         for port in before.ports:
             if port not in after.ports or before.port_options.get(port) != after.port_options.get(port):
@@ -272,8 +286,10 @@ def _multicast(old: Device, new: Device, vlan: int, inventory: Inventory) -> Ite
         elif name == "router_ports" and str(after.get(key, "")).startswith(str(before.get(key, ""))):
             continue  # an additional router port only receives more traffic
         elif name not in _EXERCISED:
-            reason = f"the simulated traffic does not depend on this setting ({name.replace('_', ' ')})"
+            reason = f"the simulation does not exercise this setting ({name.replace('_', ' ')})"
             syntax = UNMODELLED[name].syntax if name in UNMODELLED.keys() - CONSUMED["snooping"] else ""
             yield Concern(Topic.MULTICAST, subjects, reason, syntax)
         elif key == "querier.address" and is_querier and not {key, "interface.address"} & after.keys():
-            yield Concern(Topic.MULTICAST, subjects, "the querier loses its address and may stop sending")
+            yield Concern(
+                Topic.MULTICAST, subjects, "the querier loses its address and may stop sending queries"
+            )

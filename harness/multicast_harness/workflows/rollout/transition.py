@@ -68,9 +68,9 @@ class Loss:
 class Precaution(StrEnum):
     """An additional step that reduces the loss during a change. The values are instructions for the user."""
 
-    VERSION_3 = "let the new querier ask with IGMPv3"
-    BRIDGES_OFF = "switch snooping off on the Linux bridges first"
-    FAST_ANSWERS = "give the new querier a max response time of 1 s until all have answered"
+    VERSION_3 = "configure the new querier to send IGMPv3 queries"
+    BRIDGES_OFF = "disable snooping on the Linux bridges before the change"
+    FAST_ANSWERS = "set the new querier's max response time to 1 s until all hosts have reported"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -101,7 +101,7 @@ def test_a_port_of_another_interface_is_no_cable_of_the_bond(drafted):
 def test_where_nobody_knows_the_other_cable_it_is_a_guess(drafted):
     written, network = drafted(host__txt=IFUPDOWN, core__cfg=switch("core", f"1: {TO_N1.format(1)}"))
     assert network["nodes"]["n1"]["bond"]["on"] == ["core", "core"]
-    assert "n1 eno1; where the others end is a guess\n" in written
+    assert "n1 eno1; the switch ports of the other bond members are guessed\n" in written
 
 
 LAG = (
@@ -123,19 +123,19 @@ def test_two_switches_that_are_one_for_a_node(drafted):
     text = IFUPDOWN.replace("active-backup", "802.3ad")
     written, network = drafted(host__txt=text, **two_switches())
     assert network["nodes"]["n1"]["bond"] == {"mode": "802.3ad", "on": ["left", "left"]}
-    assert "# n1: bonded to left and right, which must be one for that (MLAG, vPC)" in written
+    assert "# n1: a bond to left and right requires a multi-chassis LAG (MLAG, vPC)" in written
 
 
 @pytest.mark.parametrize(
     ("host", "port", "remark"),
     [
-        ("802.3ad", "", "is in no group of ports: the switch must have one"),
+        ("802.3ad", "", "requires a LAG, but GigabitEthernet1/0/1 on core is not in a LAG"),
         (
             "active-backup",
             "\n channel-group 5 mode on",
-            "is in Port-channel5: half of the frames may be lost",
+            "is in Port-channel5, so half the frames may be lost",
         ),
-        ("802.3ad", "\n channel-group 5 mode on", "and Port-channel5 of core is static"),
+        ("802.3ad", "\n channel-group 5 mode on", "but Port-channel5 on core uses static mode"),
     ],
 )
 def test_ends_that_do_not_agree_are_told(drafted, host, port, remark):

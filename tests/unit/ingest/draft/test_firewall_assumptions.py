@@ -86,7 +86,7 @@ def test_omitted_input_is_reported(text, line, words):
 
 
 def test_rules_of_no_node_are_reported_if_they_can_drop_traffic():
-    assert ["none of the nodes" in item.reason for item in reported(DROPS, "rules.txt")] == [True]
+    assert ["no known node" in item.reason for item in reported(DROPS, "rules.txt")] == [True]
     assert reported(saved(":INPUT ACCEPT [0:0]"), "rules.txt") == []
 
 

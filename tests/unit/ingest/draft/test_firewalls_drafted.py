@@ -1,6 +1,8 @@
 """Rules of nodes: whose they are, which of them can matter, and what they say of interfaces."""
 
 import pytest
+from click.testing import CliRunner
+from multicast_harness.cli.configs.importing import command
 
 from tests.unit.ingest.draft.conftest import switch
 
@@ -59,7 +61,7 @@ def test_rules_of_ipv6_are_left_out(drafted):
 
 def test_rules_of_nobody_are_told(drafted):
     written, _ = drafted(core__cfg=switch("core", "1"), n10__iptables=saved(policy="DROP"))
-    assert "# the rules in n10.iptables are of none of the nodes" in written
+    assert "# the firewall rules in n10.iptables do not belong to any cluster node" in written
 
 
 def test_sets_are_left_out_with_tcp_and_told_otherwise(drafted):
@@ -67,7 +69,7 @@ def test_sets_are_left_out_with_tcp_and_told_otherwise(drafted):
     udp = "-A INPUT -p udp -m set --match-set peers src -j ACCEPT"
     written, _ = drafted(core__cfg=switch("core", "1"), n1__iptables=saved(tcp, udp, policy="DROP"))
     assert "admins" not in written
-    assert "# the rules of n1 ask the set peers, which no lab has" in written
+    assert "# the firewall rules of n1 refer to the ipset peers, which does not exist in a lab" in written
     assert udp in written
 
 
@@ -99,3 +101,18 @@ def test_listings_are_taken_as_rules(drafted):
     assert found[0] == found[1]
     assert found[0][0] == "*filter"
     assert "-A INPUT -i vmbr0 -p udp --dport 5404:5405 -j ACCEPT" in found[0]
+
+
+def test_the_marker_that_earlier_releases_put_before_unsupported_rules_is_not_a_difference(drafted, tmp_path):
+    listing = (
+        "Chain INPUT (policy DROP)\n"
+        "target     prot opt source               destination\n"
+        "ACCEPT     udp  --  0.0.0.0/0            0.0.0.0/0            frobnicate 3\n"
+    )
+    written, _ = drafted(core__cfg=switch("core", "1: description n1"), n1__iptables=listing)
+    assert "# unsupported rule:" in written
+    scenario = tmp_path / "site.scenario.yaml"
+    scenario.write_text(written.replace("# unsupported rule:", "# not known here:"), encoding="utf-8")
+    arguments = ["core.cfg", "corosync.conf", "n1.iptables", "-o", scenario.name]
+    CliRunner().invoke(command, arguments, standalone_mode=False, catch_exceptions=False)
+    assert "firewall of n1" not in scenario.read_text(encoding="utf-8")

@@ -125,7 +125,11 @@ def test_healthy_host_yields_nothing(text):
             "leave the interface down",
         ),
         (f"{PLAIN}{OTHER} post-up nft -f /etc/rules\n", "post-up nft -f /etc/rules", "firewall commands"),
-        (f"{PLAIN}source /etc/network/interfaces.d/*\n", "source /etc/network/interfaces.d/*", "not given"),
+        (
+            f"{PLAIN}source /etc/network/interfaces.d/*\n",
+            "source /etc/network/interfaces.d/*",
+            "not part of the input",
+        ),
         (PLAIN + OTHER.replace("eno7", "eno1"), "bridge-ports eno1", "eno1 is a port of vmbr1"),
         (PLAIN.replace("bond0.44", "none"), "bridge-ports none", "no known uplink"),
         (PLAIN.replace("0.11/24", "0.99/24"), "address 10.44.0.99/24", "lacks the node's address"),

@@ -73,7 +73,7 @@ def test_switches_pass_what_they_are_shipped_to_pass_where_nodes_need_it(drafted
     assert "mtu" not in without["switches"]["edge"]
     assert network["switches"]["edge"]["mtu"] == 9198
     assert network["nodes"]["n1"]["mtu"] == 9000
-    assert "longer packets" not in text
+    assert "underlying interface" not in text
 
 
 def test_a_node_behind_its_bridge(drafted):
@@ -86,7 +86,7 @@ def test_a_node_behind_its_bridge(drafted):
 
 def test_what_is_below_an_interface_must_pass_its_packets(drafted):
     text, _ = drafted(core__cfg=JUNOS, n1__interfaces=host())
-    assert "# vmbr0 of n1 has an MTU of 9000, and eno1 below it of 1500: longer packets do not" in text
+    assert "# vmbr0 on n1 has an MTU of 9000, but the underlying interface eno1 has an MTU of 1500" in text
 
 
 @pytest.mark.parametrize(
@@ -100,3 +100,15 @@ def test_a_vlan_has_that_of_the_bond_below_it(drafted, below, mtu):
     _, network = drafted(n1__interfaces=f"{below}iface bond0.44 inet static\n address 10.44.0.11/24\n")
     assert network["nodes"]["n1"].get("mtu") == mtu
     assert network["switches"]["sw1"].get("mtu") == mtu
+
+
+@pytest.mark.parametrize("mtus", [(9216, 4000), (4000, 9216)])
+def test_a_bond_gets_the_smallest_mtu_of_its_switch_ports(drafted, mtus):
+    ports = "".join(
+        f"interface Ethernet1/{number}\n  description n1\n  switchport access vlan 44\n  mtu {mtu}\n"
+        for number, mtu in enumerate(mtus, 1)
+    )
+    bond = "iface bond0 inet static\n address 10.44.0.11/24\n bond-slaves eno1 eno2\n bond-mode 1\n"
+    _, network = drafted(core__cfg=f"hostname core\nfeature lacp\nvlan 44\n{ports}", n1__interfaces=bond)
+    assert network["nodes"]["n1"]["bond"]["on"] == ["core", "core"]
+    assert network["nodes"]["n1"]["port_mtu"] == 4000

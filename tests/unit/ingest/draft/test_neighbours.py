@@ -188,7 +188,7 @@ def test_a_table_goes_before_a_description(drafted):
         core__cfg=switch("core", "1: description n1", "2: description n2"), core_lldp__txt=text
     )
     assert "# core Gi1/0/1: neighbour n2 (core_lldp.txt:2)" in written
-    assert "Ethernet1/0/1 of core: n1" not in written
+    assert "Ethernet1/0/1 on core: n1" not in written
 
 
 def test_a_node_is_where_the_clusters_vlan_is(drafted):
@@ -212,7 +212,7 @@ def test_management_ports_join_no_switches(drafted):
 def test_a_table_of_nobody_is_told(drafted):
     text = LLDP + "printer             Gi1/0/1        120        S               5254.0000.0001\n"
     written, _ = drafted(core__cfg=switch("core", "1"), seen__txt=text)
-    assert "# seen.txt does not say whose neighbours it lists: name the file after the switch" in written
+    assert "# the neighbour table in seen.txt does not identify its switch; name the file" in written
 
 
 def test_a_ring_of_cables_gets_a_spanning_tree(drafted):
@@ -238,12 +238,14 @@ def test_a_table_from_a_web_page_has_one_blank_between_columns():
 def test_a_port_that_no_line_puts_into_the_vlan_is_told(drafted):
     ports = ("1: description n1", "2: description n2\n switchport access vlan 44")
     written, _ = drafted(core__cfg=switch("core", *ports))
-    assert "# no line puts GigabitEthernet1/0/1 of core into VLAN 44, where n1 is: please look\n" in written
-    assert "where n2 is" not in written
+    assert "# n1 is in VLAN 44, but GigabitEthernet1/0/1 on core is not configured for that VLAN;" in written
+    assert "n2 is in VLAN" not in written
 
 
 def test_a_tag_that_an_access_port_does_not_take_is_told(drafted):
     host = "auto eth0.44\niface eth0.44 inet static\n address 10.44.0.11/24\n"
     port = "1: description n1\n switchport mode access\n switchport access vlan 44"
     written, _ = drafted(core__cfg=switch("core", port), host__txt=host)
-    assert "# n1 sends VLAN 44 with a tag, and GigabitEthernet1/0/1 of core is an access port\n" in written
+    assert (
+        "# n1 sends tagged frames in VLAN 44, but GigabitEthernet1/0/1 on core is an access port\n" in written
+    )

@@ -82,7 +82,7 @@ def test_an_ignored_setting_is_named_with_its_line(assumptions, block, line, kin
             RIGHT.replace("description left", "description"),
             "link between left and right",
         ),
-        (LEFT + "ip igmp snooping querier\n", RIGHT, "no address"),
+        (LEFT + "ip igmp snooping querier\n", RIGHT, "no IP address"),
         (
             LEFT + "interface GigabitEthernet1/0/23\n description core\n switchport mode trunk\n",
             RIGHT,

@@ -44,13 +44,13 @@ def test_only_switches_change(imported):
 def test_a_file_without_switches_is_left_alone(imported, tmp_path):
     (tmp_path / "x.scenario.yaml").write_text("mine\n", encoding="utf-8")
     done, path = imported(SWITCH)
-    assert "has no switches under network" in str(done.exception)
+    assert "has no network.switches section" in str(done.exception)
     assert path.read_text(encoding="utf-8") == "mine\n"
 
 
 def test_another_vlan_can_be_asked_for(imported):
     _, path = imported(SWITCH, "--vlan", "7")
-    assert "VLAN is 7: as you say" in path.read_text(encoding="utf-8")
+    assert "VLAN is 7 (selected by you)" in path.read_text(encoding="utf-8")
 
 
 def test_cables_and_firewalls_are_the_persons_from_then_on(imported, tmp_path):

@@ -51,7 +51,7 @@ def texts(result):
 
 def test_the_change_of_the_least_risk_comes_first(written):
     result = found(written())
-    assert texts(result) == ["a querier on sw1", "snooping off on sw1"]
+    assert texts(result) == ["enable a querier on sw1", "disable snooping on sw1"]
     assert (result.size, result.is_complete) == (1, True)
     assert [fix.risk for fix in result.fixes] == [Risk.NONE, Risk.MUCH]
 
@@ -59,7 +59,7 @@ def test_the_change_of_the_least_risk_comes_first(written):
 def test_two_faults_need_two_changes(written):
     result = found(written(("on: sw1", FIREWALL)))
     assert result.size == 2
-    assert texts(result)[0] == "a querier on sw1 and the firewall of n accepts multicast"
+    assert texts(result)[0] == "enable a querier on sw1 and allow multicast in the firewall of n"
 
 
 def test_what_no_change_heals_is_said_so(written):
@@ -74,13 +74,13 @@ def test_a_search_without_time_says_that_it_is_not_complete(written):
 
 def test_a_healthy_network_has_no_move_that_it_already_has(written):
     (variant,) = load(written(("juniper-ex", "juniper-ex, querier: on"))).variants
-    assert "a querier on sw1" not in [move.text for move in moves(variant, build(variant))]
+    assert "enable a querier on sw1" not in [move.text for move in moves(variant, build(variant))]
 
 
 def test_the_command_prints_what_to_write(written):
     done = CliRunner().invoke(command, ["--no-lab", str(written())], standalone_mode=False)
     assert done.return_value is ExitCode.PASSED
-    assert "1. a querier on sw1: recommended\n     network.switches.sw1.querier: on\n" in done.stdout
+    assert "1. enable a querier on sw1: recommended\n     network.switches.sw1.querier: on\n" in done.stdout
     healthy = written(("juniper-ex", "juniper-ex, querier: on"))
     done = CliRunner().invoke(command, ["--no-lab", str(healthy)], standalone_mode=False)
     assert "there is nothing to fix" in done.stdout
@@ -101,14 +101,14 @@ BEHIND_A_ROUTER = (
 def test_a_cluster_behind_a_router_needs_a_higher_ttl(written):
     router = ("ROUTER", "{nics: {eth0: {on: sw1}, eth1: {on: sw2}}, routes: on}")
     result = found(written(*BEHIND_A_ROUTER, router))
-    assert texts(result)[0] == "ttl 2 in ring"
+    assert texts(result)[0] == "set ttl to 2 for ring"
 
 
 def test_a_router_can_be_told_to_route_multicast(written):
     router = ("ROUTER", "{nics: {eth0: {on: sw1}, eth1: {on: sw2}}}")
     (variant,) = load(written(*BEHIND_A_ROUTER, router)).variants
     found_moves = {move.text: move.changes for move in moves(variant, build(variant))}
-    assert found_moves["multicast routing on r1"] == ((("network", "routers", "r1", "routes"), "on"),)
+    assert found_moves["enable multicast routing on r1"] == ((("network", "routers", "r1", "routes"), "on"),)
 
 
 def test_nodes_with_the_same_firewall_get_the_same_rules_at_once(written):
@@ -116,7 +116,7 @@ def test_nodes_with_the_same_firewall_get_the_same_rules_at_once(written):
     nodes = f"nodes: {{a: {{{rules}}}, b: {{{rules}}}, c: {{{rules}}}}}"
     changes = ("juniper-ex", "juniper-ex, querier: on"), ("nodes: {n: {count: 2, on: sw1}}", nodes)
     path = written(*changes)
-    assert texts(found(path))[0] == "the firewall of a, b and c accepts IGMP"
+    assert texts(found(path))[0] == "allow IGMP in the firewall of a, b and c"
     done = CliRunner().invoke(command, ["--no-lab", str(path)], standalone_mode=False)
     assert "\na, b, c: a Linux host\n" in done.stdout
 
@@ -128,7 +128,7 @@ def test_the_times_of_a_querier_are_taken_back_before_a_second_one_is_named(writ
     )
     longer = ("duration: 300s", "duration: 400s")
     result = found(written(slow, longer, ("  nodes:", "  links: chain\n  nodes:")))
-    assert texts(result)[0] == "query_interval as shipped on the querier of sw1"
+    assert texts(result)[0] == "reset query_interval to its default on the querier of sw1"
     assert result.fixes[0].risk == Risk.NONE
 
 
@@ -136,7 +136,7 @@ def test_shorter_packets_heal_a_cable_that_loses_long_ones(written):
     change = ("on: sw1}", "on: sw1, impair: {loss: 100%, only: multicast, larger_than: 1400}}")
     longer = ("group: 239.192.3.20", "group: 239.192.3.20, size: 1472")
     result = found(written(change, longer, ("juniper-ex", "juniper-ex, querier: on")))
-    assert texts(result) == ["packets of 1000 bytes in totem"]
+    assert texts(result) == ["reduce the packet size of totem to 1000 bytes"]
 
 
 VLANS = (
@@ -161,7 +161,7 @@ def test_who_is_in_another_vlan_than_most_comes_into_theirs(written, odd, more, 
     path = written(*VLANS, ("ODD", odd), ("  nodes:", f"  {more}\n  nodes:" if more else "  nodes:"))
     result = found(path)
     name = "br" if more else "m"
-    assert texts(result) == [f"{name} in VLAN 30"]
+    assert texts(result) == [f"move {name} to VLAN 30"]
     assert result.fixes[0].moves[0].changes[0][1] == value
     done = CliRunner().invoke(command, ["--no-lab", str(path)], standalone_mode=False)
     assert f"sw1:\n  the port to {name}: into VLAN 30" in done.stdout
@@ -178,7 +178,7 @@ expect: [{deliver: totem, from: 40s, until: 100s, result: all}]"""
         ("on: sw1}}", "on: [br, sw1]}}"),
     )
     path = written(*changes, ("expect: [{deliver: totem, result: all}]", silent))
-    assert texts(found(path))[0] == "lacp_rate fast on br and its switch"
+    assert texts(found(path))[0] == "set lacp_rate to fast on br and its switch"
     done = CliRunner().invoke(command, ["--no-lab", str(path)], standalone_mode=False)
     assert "\nbr: a Linux host\n" in done.stdout
 
@@ -186,18 +186,18 @@ expect: [{deliver: totem, from: 40s, until: 100s, result: all}]"""
 def test_a_bond_is_no_switch_that_could_forget(written):
     two = ("{sw1: {profile: juniper-ex}}", "{sw: {count: 2, profile: juniper-ex}}")
     bonded = ("on: sw1}}", "bond: {on: [sw1, sw2], mode: active-backup}}}\n  links: chain")
-    assert texts(found(written(two, bonded)))[0] == "a querier on sw1 to sw2"
+    assert texts(found(written(two, bonded)))[0] == "enable a querier on sw1 to sw2"
 
 
 def test_a_querier_that_asks_later_than_a_switch_forgets_is_told_to_ask_more_often(written):
     forgets = ("{profile: juniper-ex}", "{profile: juniper-ex, membership_interval: 125s}")
     router = ("  nodes:", "  routers: {r1: {on: sw1, querier: {query_interval: 300s}}}\n  nodes:")
     result = found(written(forgets, router, ("duration: 300s", "duration: 430s")))
-    assert texts(result)[0] == "a query every 60 s from r1"
+    assert texts(result)[0] == "set the query interval to 60 s on r1"
 
 
 def test_of_two_clusters_with_one_group_each_may_get_another(written):
     second = "totem: {group: 239.192.3.20, senders: n1, receivers: n1}\n  other: {group: 239.192.3.20}"
     (variant,) = load(written(("totem: {group: 239.192.3.20}", second))).variants
     offered = [move.text for move in moves(variant, build(variant))]
-    assert "239.192.77.2 as the group of other" in offered
+    assert "change the multicast group of other to 239.192.77.2" in offered

@@ -31,5 +31,5 @@ def test_a_new_querier_may_affect_the_other_vlans_of_a_snooping_bridge(tmp_path,
     file.write_text(SCENARIO.format(snooping=snooping), encoding="utf-8")
     arguments = [str(file), "--no-lab", "--json", "--jobs", "1"]
     result = json.loads(CliRunner().invoke(command, arguments, standalone_mode=False).stdout)
-    assert result["fixes"][0][0]["text"] == "a querier on sw1 in VLAN 20"
+    assert result["fixes"][0][0]["text"] == "enable a querier on sw1 in VLAN 20"
     assert [entry["line"] for entry in result["assumptions"] if "other VLANs" in entry["reason"]] == lines

@@ -48,9 +48,9 @@ def test_a_querier_makes_it_better(folders):
     assert "over one hour: 2 of 2 host pairs have no loss (today: 0 of 2)\n" in done.stdout
     assert "  better: 2 pairs, such as node-left -> node-right, lost today for " in done.stdout
     *_, plain, better = done.stdout.partition("\n\n")[0].splitlines()
-    assert plain.startswith("  while the change is made: 1 of 2 nodes loses multicast for up to ")
-    assert plain.endswith(": node-right does not hear node-left")
-    assert better.startswith("    give the new querier a max response time of 1 s")
+    assert plain.startswith("  while the change is applied: 1 of 2 nodes loses multicast for up to ")
+    assert plain.endswith(": node-right stops receiving from node-left")
+    assert better.startswith("    set the new querier's max response time to 1 s")
     assert done.stdout.endswith("\nPASSED: no host loses traffic that it receives today\n")
 
 

@@ -4,7 +4,7 @@ import pytest
 from multicast_harness.plan.build import build
 from multicast_harness.scenario.loader import load
 from multicast_harness.workflows.rollout.formatting import told
-from multicast_harness.workflows.rollout.transition import ways
+from multicast_harness.workflows.rollout.transition import Precaution, ways
 
 NODES = """\
 scenario: a bridge at each node
@@ -37,17 +37,17 @@ def test_a_querier_of_igmpv2_cuts_members_off_and_one_of_igmpv3_does_not(variant
     assert len({gap.receiver for gap in plain.gaps}) >= 2
     assert 15 <= plain.longest_s <= 35
     assert all(gap.after_s >= 9 for gap in plain.gaps)
-    assert newer.first == "let the new querier ask with IGMPv3"
+    assert newer.first is Precaution.VERSION_3
     assert newer.longest_s <= 1
     first, second = told((plain, newer))
-    assert first.startswith("while the change is made: ")
-    assert second.startswith("  let the new querier ask with IGMPv3: ")
+    assert first.startswith("while the change is applied: ")
+    assert second.startswith("  configure the new querier to send IGMPv3 queries: ")
 
 
 def test_what_harms_nobody_needs_no_precaution(variant):
     (way,) = ways(variant(""), build(variant("snooping: off")))
     assert way.gaps == ()
-    assert list(told((way,))) == ["while the change is made: nobody loses anything"]
+    assert list(told((way,))) == ["while the change is applied: no node loses multicast"]
 
 
 def test_without_new_settings_there_is_nothing_to_tell(variant):

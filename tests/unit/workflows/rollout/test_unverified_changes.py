@@ -305,3 +305,12 @@ def test_a_failed_simulation_is_unverified_when_only_a_firewall_changed(check, m
     new = {"n1.iptables": FIREWALL.format(f"-A INPUT -p igmp -j ACCEPT\n{drop}")}
     code, report = check(new, {"n1.iptables": FIREWALL.format(drop)})
     assert (code, places(report)) == (ExitCode.UNVERIFIED, [("new/n1.iptables", 0)])
+
+
+def test_a_filter_makes_a_querier_change_unverified_even_if_its_line_has_no_keyword(check):
+    old = LEFT + "vlan filter MAP vlan-list 40\n"
+    change = "ip igmp snooping querier query-interval 30\n"
+    assert check({"left.cfg": LEFT + change})[0] is ExitCode.PASSED
+    code, report = check({"left.cfg": old + change}, old={"left.cfg": old})
+    assert code is ExitCode.UNVERIFIED
+    assert [item["text"] for item in report["unverified"]] == [change.strip()]

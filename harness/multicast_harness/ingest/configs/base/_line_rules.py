@@ -1,7 +1,7 @@
 """Rules for the switch configuration statements that no parser uses.
 
-A statement is irrelevant only if a rule in this file says so. The first matching rule applies. Patterns match
-at the start of a statement, without its ``no``, ``undo`` or ``default`` prefix, and must end at a word
+A statement is irrelevant only if a rule in this file marks it so. The first matching rule applies. Patterns
+match at the start of a statement, without its ``no``, ``undo`` or ``default`` prefix, and must end at a word
 boundary. The statements inside a block inherit the rule of the line that opens the block. Junos statements
 are matched as complete ``set`` paths.
 """

@@ -17,7 +17,7 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
 """Matches the configuration keywords of IGMP settings and traffic filters."""
-ANOTHER = "another configuration begins here; read it by itself"
+ANOTHER = "a second configuration starts here; put it in a separate file"
 """The reason for stopping at a second configuration, which would otherwise be merged into the first."""
 
 
@@ -116,7 +116,7 @@ class Ledger:
         return tuple(self._clauses.get(line.number, ()))
 
     def assess(self, line: Line, impact: Impact, reason: str) -> None:
-        """Record the possible effect of a line that does not reach the plan."""
+        """Record the possible effect of a line that the simulation does not use."""
         fate = Fate.NOT_UNDERSTOOD if impact is Impact.UNMODELLED else Fate.WITHOUT_INFLUENCE
         self.note(line, fate, reason)
         self._impacts[line.number] = impact

@@ -1,7 +1,7 @@
-"""The decisions of the host parsers about each line, collected until all files of a host are parsed.
+"""Collects the status of each line until all files of a host are parsed.
 
 One line can contain several settings, a template can repeat it, and its relevance can depend on lines that
-follow. The worst decision about a line determines its entry in the ledger.
+follow. The most severe status of a line determines its entry in the ledger.
 """
 
 from __future__ import annotations

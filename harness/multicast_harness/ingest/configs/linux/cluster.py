@@ -41,7 +41,7 @@ _USED = re.compile(
     r"|quorum\.(?:expected_votes|two_node|device\.model))=.*"
     r"|totem\.version=2|quorum\.provider=corosync_votequorum"
 )
-"""The settings of corosync.conf that reach the cluster model, as ``section.key=value``."""
+"""The settings of corosync.conf that the cluster model uses, as ``section.key=value``."""
 _HARMLESS = re.compile(r"(?:(?:logging|uidgid)\..*|totem\.(?:config_version|token_warning)|compatibility)=.*")
 """Logging, access to the local daemon, and the file's version."""
 _ON_CHANGE = re.compile(
@@ -100,7 +100,9 @@ def _take(host: Host, lines: Sequence[Line], cluster: Cluster) -> None:
         return
     for line in lines:
         if line.text.strip():
-            host.ledger.doubt(line, "a second cluster: only the first is taken")
+            host.ledger.doubt(
+                line, "the input contains a second cluster configuration; only the first is used"
+            )
 
 
 def _corosync_lines(ledger: Ledger, lines: Sequence[Line], root: Section) -> None:
@@ -183,7 +185,7 @@ def _no_groups(root: Section) -> Iterator[Problem]:
     for section in (one for totem in root.named("totem") for one in totem.named("interface")):
         for entry in section.entries:
             if entry.key == "mcastaddr" and not is_group(entry.value):
-                message = f"mcastaddr: {entry.value!r} is no multicast address"
+                message = f"mcastaddr: {entry.value!r} is not a multicast address"
                 yield Problem(file=_FILE, line=entry.line, column=entry.column, message=message)
 
 

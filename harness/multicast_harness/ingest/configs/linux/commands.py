@@ -78,7 +78,7 @@ def _one(host: Host, words: Sequence[str]) -> Fate:
 
 
 def _unknown(host: Host) -> Fate:
-    """An unknown command can affect any interface, whichever stanza it is in."""
+    """Return the status of an unknown command, which can affect any interface."""
     host.decision.is_host_wide = True
     return Fate.NOT_UNDERSTOOD
 

@@ -71,7 +71,7 @@ def cluster_text(ledger: Ledger) -> str:
 PLATFORMS = (
     Platform(
         name="linux-ifupdown",
-        title="/etc/network/interfaces of ifupdown",
+        title="/etc/network/interfaces (ifupdown)",
         read=partial(_read, "linux-ifupdown"),
         marks=(
             r"iface \S+(?: inet6?| *$)",
@@ -81,7 +81,7 @@ PLATFORMS = (
     ),
     Platform(
         name="linux-ifupdown2",
-        title="/etc/network/interfaces of ifupdown2",
+        title="/etc/network/interfaces (ifupdown2)",
         read=partial(_read, "linux-ifupdown"),
         marks=(
             r"iface \S+(?: inet6?| *$)",
@@ -91,7 +91,7 @@ PLATFORMS = (
     ),
     Platform(
         name="systemd-networkd",
-        title="files of systemd-networkd",
+        title="systemd-networkd files",
         read=partial(_read, "systemd-networkd"),
         marks=(r"\[(?:NetDev|Match)\]\s*$", r"\[(?:Network|Bridge|BridgeVLAN|Bond|VLAN|Link)\]\s*$"),
     ),
@@ -106,13 +106,13 @@ PLATFORMS = (
     ),
     Platform(
         name="networkmanager",
-        title="keyfiles of NetworkManager",
+        title="NetworkManager keyfiles",
         read=partial(_read, "networkmanager"),
         marks=(r"\[connection\]\s*$", r"\[(?:ipv[46]|bridge-port|ethernet|802-3-ethernet)\]\s*$"),
     ),
     Platform(
         name="ifcfg",
-        title="ifcfg files of Red Hat or SUSE",
+        title="Red Hat or SUSE ifcfg files",
         read=partial(_read, "ifcfg"),
         marks=(
             r"(?-i:BONDING_(?:MASTER|OPTS|SLAVE_?0)|BRIDGE_PORTS|STARTMODE|ONBOOT|ETHERDEVICE)=",
@@ -121,7 +121,7 @@ PLATFORMS = (
     ),
     Platform(
         name="nmcli",
-        title="nmcli of NetworkManager",
+        title="NetworkManager nmcli output",
         read=partial(_read, "nmcli"),
         marks=(
             r"connection\.(?:id|uuid|interface-name): |(?-i:GENERAL\.DEVICE): |\S+: connected to ",
@@ -145,7 +145,7 @@ PLATFORMS = (
     ),
     Platform(
         name="cman",
-        title="cluster.conf of cman",
+        title="cluster.conf (cman)",
         read=partial(_read, "cman"),
         marks=(r"<cluster\s[^>]*name=", r"<(?:clusternodes|cman)\b"),
     ),

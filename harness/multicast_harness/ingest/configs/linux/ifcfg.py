@@ -143,7 +143,7 @@ class _Reader:
         name, says = self._file.interface, self._says
         if not name:
             for line in self._file.lines.values():
-                note = "the interface is unknown; put the name of the file above its contents"
+                note = "the interface name is unknown; add the file name on a line above the file's contents"
                 self._host.decide(line, Fate.NOT_UNDERSTOOD, note=note)
             return
         link = self._host.link(name, self._kind())

@@ -26,8 +26,8 @@ _DOWN = frozenset({"down", "post-down", "pre-down"})
 _METHODS = frozenset({"static", "manual", "loopback", "dhcp", "auto"})
 _OF_VLAN = re.compile(r"^(?P<over>.+)\.(?P<vlan>\d{1,4})$")
 _VLAN_NAME = re.compile(r"^vlan(?P<vlan>\d{1,4})$", re.IGNORECASE)
-_NEW = "ifupdown2 takes it; ifupdown does not know it"
-_REMARK = "ifupdown takes what stands behind # as well"
+_NEW = "this option is supported by ifupdown2 but not by ifupdown"
+_REMARK = "ifupdown does not support inline comments and treats the text after # as part of the value"
 
 
 def read(host: Host, lines: Sequence[Line]) -> None:
@@ -75,17 +75,21 @@ def _begin(host: Host, line: Line, key: str, value: str) -> Stanza | None:
     """Parse a top-level line. Return the stanza that it starts, if any."""
     words = value.partition("#")[0].split()
     if key in {"source", "source-directory"}:
-        host.decide(line, Fate.NOT_UNDERSTOOD, note="names files that were not given")
+        host.decide(
+            line, Fate.NOT_UNDERSTOOD, note="this line includes other files that are not part of the input"
+        )
     elif key in {"mapping", "rename", "template"}:
-        host.decide(line, Fate.NOT_UNDERSTOOD, note="interfaces get their names or options elsewhere")
+        host.decide(
+            line, Fate.NOT_UNDERSTOOD, note="interface mappings, renames and templates are not evaluated"
+        )
     elif key == "no-auto-down":
         host.decide(line, Fate.WITHOUT_INFLUENCE, *words)
     elif key == "no-scripts":
         host.decide(
-            line, Fate.NOT_UNDERSTOOD, *words, note="bridges and bonds are not set up without scripts"
+            line, Fate.NOT_UNDERSTOOD, *words, note="no-scripts prevents bridges and bonds from being set up"
         )
     elif not words or "$" in words[0]:
-        host.decide(line, Fate.NOT_UNDERSTOOD, note="no name of an interface")
+        host.decide(line, Fate.NOT_UNDERSTOOD, note="the interface name is missing or contains a variable")
     elif key == "vlan":
         match = _OF_VLAN.match(words[0])
         host.decide(line, used_if(match is not None), match["over"] if match else words[0])

@@ -36,7 +36,7 @@ _PLAIN_TYPES = frozenset({"ethernet", "802-3-ethernet", "loopback"})
 _REFERENCES = frozenset({"master", "controller", "parent"})
 _ADDRESS = re.compile(r"^address(?:es)?\d*$")
 _ROUTE = re.compile(r"routes?\d*")
-_NO_NAME = "the interface of this setting is unknown"
+_NO_NAME = "cannot determine which interface this setting applies to"
 _VXLAN = {"local": "local", "remote": "remote", "parent": "over"}
 _HARMLESS = re.compile(
     r"(?:connection\.(?:timestamp|stable-id|read-only|metered|lldp|mdns|llmnr|dns-over-tls|mud-url|mptcp-flags"

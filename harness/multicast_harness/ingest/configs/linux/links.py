@@ -383,7 +383,7 @@ def _of_interface(link: Link) -> Settings:
 
 
 def _first(link: Link) -> str:
-    """The address that queries can come from: the first of IPv4, or else the first."""
+    """Return the source address for queries: the first IPv4 address, or else the first address."""
     return next(_ordered(link), "none")
 
 

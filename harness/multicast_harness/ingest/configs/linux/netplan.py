@@ -119,7 +119,7 @@ class _Reader:
             if line.text.strip() and not line.text.lstrip().startswith("#"):
                 self._ledger.doubt(line, messages.get(number, "the file is not valid netplan YAML"))
 
-    # --- fates ----------------------------------------------------------------------------------------------
+    # --- line status ----------------------------------------------------------------------------------------
 
     def _at(self, key: tree.Scalar, fate: Fate, *names: str) -> None:
         """Record a status for the line of a key. Several keys may share a line."""
@@ -200,7 +200,7 @@ class _Reader:
 
 
 def _renderer(host: Host) -> Fate:
-    return host.decision.matters_on_change("the defaults of the renderers differ")
+    return host.decision.matters_on_change("netplan renderers have different default settings")
 
 
 def _global_setting(host: Host, key: str, node: tree.Node) -> Fate:

@@ -63,7 +63,7 @@ _HARMLESS = re.compile(
     re.IGNORECASE,
 )
 """Descriptions, DNS, NTP, LLDP, DHCP client options, the default route, and default values."""
-_NO_NAME = "the interface of this setting is unknown"
+_NO_NAME = "cannot determine which interface this setting applies to"
 _MAX_SUBJECTS = 64
 _OF_MATCH = frozenset(
     {"Name", "MACAddress", "PermanentMACAddress", "Path", "Driver", "Type", "Kind", "Property"}

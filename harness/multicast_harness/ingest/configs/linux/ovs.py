@@ -87,7 +87,7 @@ def _column(host: Host, link: Link, line: Line, column: re.Match[str], *, is_bri
 
 
 def _other_line(host: Host, line: Line, *names: str) -> None:
-    """Decide about a line that belongs to no known column. ``show`` begins with the database's UUID."""
+    """Classify a line that belongs to no known column. ``show`` begins with the database's UUID."""
     text = line.text.strip()
     is_harmless = not text or text.startswith(("#", "ovs_version:")) or _UUID.fullmatch(text)
     host.decide(line, harmless_if(is_harmless), *names)
@@ -111,7 +111,9 @@ def _show(host: Host, lines: Sequence[Line]) -> None:
             _columns(host, bridge, below, is_bridge=True)
         elif bridge is None or (port is None and what == "Interface"):
             for orphan in (line, *below):
-                host.decide(orphan, Fate.NOT_UNDERSTOOD, note="this line belongs to no bridge or port")
+                host.decide(
+                    orphan, Fate.NOT_UNDERSTOOD, note="this line is not inside a Bridge or Port block"
+                )
         elif what == "Port":
             port = host.link(name)
             if name != bridge.name:

@@ -22,7 +22,7 @@ _NAME = re.compile(r"\$\{ ?(\w+) ?\}")
 _TEMPLATE = re.compile(r"^\s*(?:%|</?%|\$\{)")
 _MOST_LINES = 40_000
 """The limit on generated lines per file, enough for a thousand ports with several lines each."""
-_NOTE = "a template that is not written out"
+_NOTE = "this Mako template could not be expanded"
 
 
 def written_out(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Line]:

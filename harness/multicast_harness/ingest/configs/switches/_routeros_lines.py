@@ -1,6 +1,6 @@
 """The status of the lines of a RouterOS export.
 
-One line sets several properties, so each property is recorded as a clause of its own. A line counts as used
+One line sets several properties, so each property is recorded as a separate clause. A line counts as used
 only if all of its properties are known.
 """
 
@@ -76,14 +76,16 @@ def account_for_lines(found: Tables, ledger: Ledger) -> None:
     bridged = {row.get("interface") for row in found.of("interface bridge port")}
     for menu, line in found.unclear:
         impact, reason = _assess(menu)
-        ledger.assess(line, impact, "the items that it changes are unknown" if menu in _KNOWN else reason)
+        ledger.assess(
+            line, impact, "cannot determine which items this command changes" if menu in _KNOWN else reason
+        )
         ledger.set_topic(line, topic_of_keyword(menu))
     for menu, rows in found.rows.items():
         for row in rows:
             _record(menu, row, ledger)
             if menu.startswith("interface list") and row.get("list", "name") not in bridged:
                 for line in row.lines:
-                    ledger.assess(line, Impact.ROUTING, "the list is not a bridge port")
+                    ledger.assess(line, Impact.ROUTING, "this interface list is not used as a bridge port")
             elif menu in _KNOWN:
                 _use(found, ledger, menu, row)
             else:

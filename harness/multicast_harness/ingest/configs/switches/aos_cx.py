@@ -135,7 +135,7 @@ def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
     ledger.use(one.line)
     if kind == "lag":
         if len(one.words) == 2:
-            ledger.doubt(one.line, "a LAG without its number")
+            ledger.doubt(one.line, "the LAG number is missing")
             return
         lag = device.lag(f"lag {one.words[2]}")
         lag.bundling = lag.bundling or "static"

@@ -107,7 +107,9 @@ def _note_defaults(block: Sequence[Statement], ledger: Ledger) -> None:
         elif statement.begins("interface") or statement.words[: _MAX_KEYWORDS - 1] in earlier:
             ledger.doubt(statement.line, "resetting earlier lines to their defaults is not modelled")
         else:
-            ledger.assess(statement.line, Impact.ON_CHANGE, "the line is assumed to repeat a default")
+            ledger.assess(
+                statement.line, Impact.ON_CHANGE, "this line is assumed to restate a default setting"
+            )
 
 
 def _take_policies(device: Device, found: Sequence[Statement], ledger: Ledger) -> None:
@@ -184,7 +186,7 @@ def _vlan_configuration(device: Device, one: Statement, ledger: Ledger) -> None:
     """Parse a ``vlan configuration`` block, where NX-OS keeps per-VLAN snooping settings."""
     numbers = vlans(" ".join(one.words[2:]))
     if numbers is None:
-        ledger.doubt(one.line, "no list of VLANs")
+        ledger.doubt(one.line, "expected a valid VLAN list")
         return
     ledger.use(one.line)
     device.named.update(numbers)
@@ -203,7 +205,7 @@ def _snooping(device: Device, one: Statement, ledger: Ledger) -> None:
     if rest[:1] != ("vlan",):
         taken = [_set(groups, rest, None, is_no=one.is_no)]
     elif (numbers := vlans("".join(rest[1:2]))) is None:
-        ledger.doubt(one.line, "no list of VLANs")
+        ledger.doubt(one.line, "expected a valid VLAN list")
         return
     else:
         device.named.update(numbers)

@@ -89,7 +89,7 @@ def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
                 device.snooping.of(number).settings["lookup"] = lookup
             ledger.use(child.line)
         elif child.begins(*_UNREGISTERED) and not child.is_no:
-            ledger.doubt(child.line, "groups without a member do not leave this port")
+            ledger.doubt(child.line, "this port does not forward unregistered multicast groups")
 
 
 PLATFORMS = (

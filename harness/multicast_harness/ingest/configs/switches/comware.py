@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import ANOTHER, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import ANOTHER, Ledger, topic_of_keyword
 from multicast_harness.ingest.configs.base.model import Device, Feature, Groups, Settings, State, state
 from multicast_harness.ingest.configs.base.platform import FRAME_HEADER, Platform
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
@@ -81,7 +81,9 @@ def _read(ledger: Ledger, device: Device) -> None:
             case ("interface", *_):
                 read_interface(device, one, ledger)
             case ("multicast", "routing" | "routing-enable", *_):
-                ledger.assess(one.line, Impact.ON_CHANGE, "interfaces with IGMP enabled are assumed to query")
+                ledger.assess(
+                    one.line, Impact.ON_CHANGE, "interfaces with IGMP enabled are assumed to send queries"
+                )
     _settle(device)
     _settle(device.mld)
 
@@ -171,7 +173,8 @@ def _system(groups: Groups, one: Statement, rest: list[str], ledger: Ledger) -> 
         if _in_snooping(groups, child):
             ledger.use(child.line)
         else:
-            ledger.doubt(child.line, one.words[0])
+            ledger.doubt(child.line, f"unrecognised command in the {one.words[0]} view")
+            ledger.set_topic(child.line, topic_of_keyword(one.words[0]))
 
 
 def _in_snooping(groups: Groups, child: Statement) -> bool:

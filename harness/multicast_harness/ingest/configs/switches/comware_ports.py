@@ -68,7 +68,7 @@ def read_interface(device: Device, one: Statement, ledger: Ledger) -> None:
         return
     names = listed(one.words[2:]) if one.words[1:2] == ("range",) else [named(one.words[1:])]
     if not names or not names[0]:
-        ledger.doubt(one.line, "names no interface")
+        ledger.doubt(one.line, "expected an interface name")
         return
     ledger.use(one.line)
     for name in names:
@@ -234,7 +234,7 @@ def _allow(device: Device, port: Port, which: Sequence[str], *, is_no: bool) -> 
     return True
 
 
-# --- interfaces of IP ---------------------------------------------------------------------------------------
+# --- layer 3 interfaces -------------------------------------------------------------------------------------
 
 
 def _routed(device: Device, name: str, children: Sequence[Statement], ledger: Ledger) -> None:

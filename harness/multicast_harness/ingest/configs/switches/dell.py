@@ -116,7 +116,7 @@ def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
     found = _INTERFACE.match(" ".join(one.words))
     if found is None or one.is_no:
         if not one.begins("interface", "breakout"):
-            ledger.doubt(one.line, "no interface that is known")
+            ledger.doubt(one.line, "unrecognised interface name, or an interface is being removed")
         return
     ledger.use(one.line)
     kind = found["kind"].lower()
@@ -150,7 +150,7 @@ def _vlan(device: Device, number: int, one: Statement, ledger: Ledger) -> None:
             case ("tagged" | "untagged" as how, *which):
                 listed = _members(device, which)
                 if listed is None:
-                    ledger.doubt(child.line, "no list of ports")
+                    ledger.doubt(child.line, "expected a valid port list")
                     continue
                 change = ports.remove if child.is_no else ports.add
                 change(vlan.tagged if how == "tagged" else vlan.untagged, listed)

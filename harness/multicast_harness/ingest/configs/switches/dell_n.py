@@ -57,7 +57,7 @@ def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
         return
     numbers = vlans("".join(one.words[1:]))
     if numbers is None or one.is_no:
-        ledger.doubt(one.line, "no VLAN that there can be")
+        ledger.doubt(one.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
     ledger.use(one.line)
     ledger.about(one.line, *map(vlan_subject, numbers))

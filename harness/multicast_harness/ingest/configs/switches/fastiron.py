@@ -107,7 +107,7 @@ def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
     if found is not None and found["numbers"].strip() == _DEFAULT_VLAN:
         numbers = (int(_DEFAULT_VLAN),)
     if found is None or numbers is None or one.is_no:
-        ledger.doubt(one.line, "no VLAN that there can be")
+        ledger.doubt(one.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
     ledger.use(one.line)
     about(ledger, one, *map(vlan_subject, numbers))
@@ -123,7 +123,7 @@ def _of_vlan(device: Device, vlan: Vlan, child: Statement, ledger: Ledger) -> No
         case ("tagged" | "untagged" as how, *which):
             listed = _listed(tuple(which))
             if listed is None:
-                ledger.doubt(child.line, "no list of ports")
+                ledger.doubt(child.line, "expected a valid port list")
                 return
             change = ports.remove if child.is_no else ports.add
             change(vlan.tagged if how == "tagged" else vlan.untagged, listed)
@@ -134,7 +134,7 @@ def _of_vlan(device: Device, vlan: Vlan, child: Statement, ledger: Ledger) -> No
             if not _set_snooping(groups, tuple(rest), is_no=child.is_no, vlan=vlan.number):
                 return
         case ("uplink-switch", *_):
-            ledger.doubt(child.line, "frames to nobody known go to the uplinks only")
+            ledger.doubt(child.line, "frames for unknown destinations are flooded only to the uplink ports")
             return
         case _:
             return
@@ -146,7 +146,10 @@ def _multicast(device: Device, one: Statement, ledger: Ledger) -> None:
     groups: Groups = device if one.begins("ip") else device.mld
     if not rest and not one.is_no:
         groups.snooping.state, groups.querier.state = State.ENABLED, State.UNKNOWN
-        ledger.doubt(one.line, "neither active nor passive: the release decides whether there is a querier")
+        ledger.doubt(
+            one.line,
+            "neither active nor passive mode is set, so the querier state depends on the software release",
+        )
     elif _set_snooping(groups, rest, is_no=one.is_no):
         ledger.use(one.line)
 
@@ -243,7 +246,7 @@ def _of_port(device: Device, port: Port, child: Statement, ledger: Ledger) -> No
             ledger.assess(child.line, Impact.ROUTING, "the MTU for routed packets is not modelled")
             return
         case ("link-aggregate", *_):
-            ledger.doubt(child.line, "LACP by keys is not read")
+            ledger.doubt(child.line, "key-based LACP configuration (link-aggregate) is not parsed")
             return
         case _ if not interfaces.take_port(device, port, child):
             return
@@ -291,7 +294,7 @@ PLATFORMS = (
     ),
     Platform(
         name="netiron",
-        title="NetIron (Brocade MLX, CES and CER), read as FastIron",
+        title="NetIron (Brocade MLX, CES and CER), parsed as FastIron",
         profile="netiron",
         header=FRAME_HEADER,
         read=_read,

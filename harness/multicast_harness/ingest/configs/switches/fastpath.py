@@ -34,7 +34,7 @@ _HEADING = re.compile(
     r'!\s*System (?:Description "(?P<product>[^",]{1,60})|Software Version "?(?P<release>[^"\s]{1,40}))'
 )
 _SNOOPS_AS_SHIPPED = 12
-_NO_ADDRESS = "0.0.0.0"  # noqa: S104  read, not bound
+_NO_ADDRESS = "0.0.0.0"  # noqa: S104  compared with parsed addresses, never bound to
 
 
 @dataclass(slots=True, kw_only=True)
@@ -135,7 +135,7 @@ def _database(device: Device, one: Statement, ledger: Ledger) -> None:
             case ("set", "igmp" | "mld" as protocol, *rest):
                 groups = device if protocol == "igmp" else device.mld
                 if not take_snooping(groups, tuple(rest), is_no=child.is_no):
-                    ledger.doubt(child.line, "not known below 'vlan database'")
+                    ledger.doubt(child.line, "unrecognised command in the vlan database block")
                     continue
             case ("set", "igmp-plus", which) if (numbers := vlans(which)) is not None:
                 for number in numbers:

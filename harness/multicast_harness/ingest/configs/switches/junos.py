@@ -57,7 +57,7 @@ def _read(ledger: Ledger, device: Device) -> None:
 def _judge(path: tuple[str, ...]) -> Fate | None:
     """Return the status of a path that no parser has used, or None to leave the decision to the rules.
 
-    Groups and interface ranges are templates. Their lines are judged at the places that inherit them.
+    Groups and interface ranges are templates. Their lines are classified where they are inherited.
     """
     is_template = path[0] == "groups" or path[:2] == ("interfaces", "interface-range")
     return Fate.WITHOUT_INFLUENCE if is_template else None

@@ -59,7 +59,9 @@ class _Heir:
         for one in applied.below if applied is not None else ():
             group = self.groups.at(one.word)
             if group is None:
-                self.doubts.extend((line, f"no group {one.word} in this text") for line in one.lines)
+                self.doubts.extend(
+                    (line, f"group {one.word} is not defined in the input") for line in one.lines
+                )
             else:
                 one.is_used = True
                 found.extend((one.word, place) for place in _places(group, path))
@@ -100,7 +102,10 @@ def resolve(root: Node, lines: Iterable[Line]) -> list[tuple[Line, str]]:
     heir.inherit(root, (), ())
     if heir.left <= 0:
         inheriting = (line for line in lines if "apply-groups" in line.text or "member" in line.text)
-        heir.doubts.extend((line, "more is inherited than can be followed") for line in inheriting)
+        heir.doubts.extend(
+            (line, "the groups and interface ranges are too large to expand completely")
+            for line in inheriting
+        )
     return heir.doubts
 
 
@@ -138,7 +143,10 @@ def _members(one: Node, interfaces: Node, doubts: list[tuple[Line, str]]) -> lis
         for name in _choices(member.word):
             if "*" in name or "?" in name:
                 found.extend(port for port in interfaces.children if fnmatchcase(port, name))
-                doubts.extend((line, "taken for the ports that other lines name") for line in member.lines)
+                doubts.extend(
+                    (line, "this wildcard is applied only to ports that other lines mention")
+                    for line in member.lines
+                )
             else:
                 found.append(name)
     if len(found) > _MOST_PORTS:

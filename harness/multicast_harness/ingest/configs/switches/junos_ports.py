@@ -105,7 +105,7 @@ def _switched(device: Device, port: Port, found: Node, names: Names) -> None:
         if known is None:
             others.append(member.word)
             if member.word != "all":
-                names.doubt(member, f"no number of VLAN {member.word} in this text")
+                names.doubt(member, f"the ID of VLAN {member.word} is not defined in the input")
         else:
             numbers.extend(known)
     if limit := found.value("storm-control"):

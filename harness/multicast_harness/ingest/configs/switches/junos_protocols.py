@@ -65,7 +65,7 @@ def _snooping(groups: Groups, found: Node | None, names: Names, place: Node) -> 
             continue
         numbers = _vlans_in(place, names) if is_all else names.of(vlan.word)
         if numbers is None:
-            names.doubt(vlan, f"no number of VLAN {vlan.word} in this text")
+            names.doubt(vlan, f"the ID of VLAN {vlan.word} is not defined in the input")
             continue
         groups.named.update(numbers)
         for number in numbers:
@@ -165,7 +165,7 @@ def _interfaces(igmp: Node, names: Names) -> list[Node]:
         if _INTERFACE.match(one.word):
             found.append(one)
         elif one.word.startswith(("$", "<")):
-            names.doubt(one, "names no interface")
+            names.doubt(one, "expected an interface name")
     return found
 
 

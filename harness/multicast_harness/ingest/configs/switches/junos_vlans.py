@@ -53,9 +53,9 @@ def _vlan(device: Device, node: Node, names: Names) -> None:
     routed = node.value("l3-interface") or node.value("routing-interface")
     if not numbers:
         if listed not in ([], ["none"], ["all"]):
-            names.doubt(node, "no number that a VLAN can have")
+            names.doubt(node, "the VLAN ID is invalid")
         elif node.lines:
-            names.doubts.extend((line, "a VLAN without a number") for line in node.lines)
+            names.doubts.extend((line, "this VLAN has no VLAN ID") for line in node.lines)
         return
     names.numbers[node.word] = numbers
     for number in numbers:

@@ -77,7 +77,7 @@ def _trunk(device: Device, one: Statement, ledger: Ledger) -> None:
                 )
             ledger.use(one.line)
         case _:
-            ledger.doubt(one.line, "no list of ports and name of a trunk")
+            ledger.doubt(one.line, "expected a port list followed by a trunk name")
 
 
 # --- VLANs and their IGMP -----------------------------------------------------------------------------------
@@ -86,7 +86,7 @@ def _trunk(device: Device, one: Statement, ledger: Ledger) -> None:
 def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
     numbers = vlans(one.words[1])
     if numbers is None or (one.is_no and len(one.words) == 2):
-        ledger.doubt(one.line, "no VLAN that there can be")
+        ledger.doubt(one.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
     ledger.use(one.line)
     about(ledger, one, *map(vlan_subject, numbers))
@@ -96,7 +96,7 @@ def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
             if _of_vlan(device, vlan, child):
                 ledger.use(child.line)
             elif child is inline:
-                ledger.doubt(child.line, "not known behind a VLAN")
+                ledger.doubt(child.line, "unrecognised option after the VLAN ID")
 
 
 def _of_vlan(device: Device, vlan: Vlan, child: Statement) -> bool:

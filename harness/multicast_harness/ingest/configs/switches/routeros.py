@@ -220,10 +220,10 @@ def _vlans(device: Device, found: Tables, ledger: Ledger) -> None:
         numbers = vlans(row.get("vlan-ids"))
         if bridge is not None and not bridge.vlan_aware:
             for line in row.lines:
-                ledger.note(line, Fate.WITHOUT_INFLUENCE, "the bridge has no vlan-filtering")
+                ledger.note(line, Fate.WITHOUT_INFLUENCE, "vlan-filtering is not enabled on the bridge")
         elif numbers is None:
             for line in row.lines:
-                ledger.doubt(line, "no list of VLANs")
+                ledger.doubt(line, "expected a valid VLAN list")
         else:
             ports = [name for name in row.get("tagged").split(",") if name]
             for name in ports:
@@ -263,7 +263,7 @@ def _groups(device: Device, found: Tables) -> None:
         )
 
 
-# --- interfaces of IP ---------------------------------------------------------------------------------------
+# --- layer 3 interfaces -------------------------------------------------------------------------------------
 
 
 def _routed(device: Device, found: Tables) -> None:

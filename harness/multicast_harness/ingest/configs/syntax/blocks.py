@@ -152,7 +152,10 @@ def _settings(ledger: Ledger) -> Iterator[Line]:
             if mark and skip_until <= index:
                 unterminated.add(mark)
                 if banner is not None:
-                    ledger.doubt(line, "the banner is not terminated, so it may swallow the lines after it")
+                    ledger.doubt(
+                        line,
+                        "the banner is not terminated, so the lines after it may be treated as banner text",
+                    )
         else:
             asked = prompt(text)
             if asked is None:

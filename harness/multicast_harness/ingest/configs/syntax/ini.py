@@ -52,13 +52,15 @@ def sections(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Section]:
                 yield section
             section = Section(line=line, name=text[1:-1].strip())
         elif "=" not in text:
-            ledger.doubt(line, "neither a section nor key=value")
+            ledger.doubt(line, "expected a [section] header or a key=value pair")
         elif section is None:
-            ledger.doubt(line, "in no section")
+            ledger.doubt(line, "this setting is not inside any section")
         else:
             key, _, value = text.partition("=")
             if _REMARK.search(value) and key.strip().lower() not in _FREE:
-                ledger.doubt(line, "a remark behind a value is part of it, which makes it another")
+                ledger.doubt(
+                    line, "inline comments are not supported, so this comment becomes part of the value"
+                )
             else:
                 section.entries.append(Entry(line=line, key=key.strip(), value=value.strip()))
     if section is not None:

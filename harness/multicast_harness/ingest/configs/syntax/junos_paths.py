@@ -68,7 +68,7 @@ class _Reader:
     is_at_end: bool = False
     """Whether the configuration of another switch has started."""
 
-    # --- where the next line stands -------------------------------------------------------------------------
+    # --- position in the hierarchy --------------------------------------------------------------------------
 
     def banner(self, line: Line, path: str) -> None:
         """Handle a banner such as ``[edit protocols]``, which resets the current path."""
@@ -103,7 +103,7 @@ class _Reader:
         else:
             self.ledger.pass_over(line)
 
-    # --- set and its like -----------------------------------------------------------------------------------
+    # --- set and related commands ---------------------------------------------------------------------------
 
     def setting(self, line: Line, text: str) -> None:
         """Handle a command such as ``set``, ``delete`` or ``deactivate``."""
@@ -119,7 +119,7 @@ class _Reader:
         elif verb in {"delete", "deactivate", "activate"}:
             self._alter(verb, path, line)
         elif verb in {"rename", "copy"}:
-            self.ledger.doubt(line, f"{verb} is not followed")
+            self.ledger.doubt(line, f"the {verb} command is not supported")
         elif verb in {"annotate", "protect", "unprotect"}:
             self.ledger.pass_over(line)
 
@@ -144,7 +144,7 @@ class _Reader:
             above.children[path[-1]].is_off = verb == "deactivate"
             self.ledger.use(line)
 
-    # --- curly ----------------------------------------------------------------------------------------------
+    # --- curly-brace notation -------------------------------------------------------------------------------
 
     def curly(self, line: Line, text: str) -> None:
         """Parse a line in curly-brace notation."""
@@ -205,7 +205,7 @@ class _Reader:
         if opens:
             self.blocks.append((*block, *words)[:_DEEPEST])
         if len(before) >= _DEEPEST:
-            self.ledger.doubt(line, "too deep for a configuration")
+            self.ledger.doubt(line, "this statement is nested too deeply")
             return
         for value in words[at:]:
             path = (*before, value)
@@ -238,7 +238,7 @@ class _Reader:
         self.settings.add(line.number)
 
     def finish(self) -> None:
-        """Pass over the lines that hold only punctuation or comments."""
+        """Skip the lines that contain only punctuation or comments."""
         for line in self.closers:
             if line.number not in self.settings:
                 self.ledger.pass_over(line)

@@ -173,7 +173,7 @@ def _settle(
 ) -> bool:
     if node.is_off:
         for line in (*node.lines, *node.openers) if node.is_used else ():
-            ledger.use(line, "switched off")
+            ledger.use(line, "deactivated")
         node.pass_over(ledger)
         return node.is_used
     used = node.is_used

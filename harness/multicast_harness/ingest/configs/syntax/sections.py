@@ -217,7 +217,7 @@ class _Walk:
         text = " ".join(line.text.split())
         self._ledger.record(line, text)
         if rule_for(Clause((), text)) is None:
-            self._ledger.doubt(line, "the head of its block is missing")
+            self._ledger.doubt(line, "the line that opens this block is missing from the input")
 
 
 def _statement(line: Line) -> Statement:

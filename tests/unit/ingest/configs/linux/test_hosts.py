@@ -127,12 +127,14 @@ def test_a_text_behind_a_value_is_no_port():
     text = BRIDGE.replace("eno1", "eno1 # to rack 4")
     assert bridge(text)["ports"] == "eno1"
     notes = [note for _, _, note in of(text).ledger if note]
-    assert notes == ["ifupdown takes what stands behind # as well"]
+    assert notes == [
+        "ifupdown does not support inline comments and treats the text after # as part of the value"
+    ]
 
 
 def test_sources_are_named_and_not_opened():
     assert unknown(BRIDGE + "source /etc/passwd\n") == [
-        ("source /etc/passwd", "names files that were not given")
+        ("source /etc/passwd", "this line includes other files that are not part of the input")
     ]
 
 
@@ -140,7 +142,9 @@ def test_sources_are_named_and_not_opened():
 def test_the_file_of_another_host_is_left_to_a_file_of_its_own(heading):
     text = f"root@pve1:~# cat /etc/network/interfaces\n{BRIDGE}{heading}\n{BRIDGE.replace('eno1', 'eno7')}"
     assert bridge(text)["ports"] == "eno1"
-    assert {note for _, note in unknown(text)} == {"of another host, pve2: give it in a file of its own"}
+    assert {note for _, note in unknown(text)} == {
+        "this line belongs to another host (pve2); put each host in a separate file"
+    }
 
 
 # --- other kinds --------------------------------------------------------------------------------------------
@@ -198,5 +202,5 @@ def test_a_port_keeps_its_settings_without_its_bridge():
 
 def test_options_that_only_ifupdown2_knows_are_marked():
     notes = {line.text.strip(): note for line, _, note in of(BRIDGE + " bridge-mcsnoop no\n").ledger}
-    assert notes["bridge-mcsnoop no"] == "ifupdown2 takes it; ifupdown does not know it"
+    assert notes["bridge-mcsnoop no"] == "this option is supported by ifupdown2 but not by ifupdown"
     assert notes["bridge-ports eno1"] == ""
