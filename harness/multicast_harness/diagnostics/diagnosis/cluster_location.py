@@ -40,8 +40,12 @@ def of_cluster(facts: Iterable[Fact]) -> tuple[HostAddress, ...]:
     """Return the host addresses that have a known interface and whose network contains a peer or node."""
     known = tuple(facts)
     cluster = _addresses(known)
-    own = [one for one in known if isinstance(one, HostAddress) and one.interface]
-    return tuple(one for one in own if any(address in network_of(one) for address in cluster))
+    own = [fact for fact in known if isinstance(fact, HostAddress) and fact.interface]
+    return tuple(
+        host_address
+        for host_address in own
+        if any(address in network_of(host_address) for address in cluster)
+    )
 
 
 def _addresses(facts: Iterable[Fact]) -> set[Address]:
@@ -59,16 +63,17 @@ def vlans_of_cluster(facts: Iterable[Fact]) -> frozenset[str]:
     A bridge's VLANs are taken from its tagged ports.
     """
     known = tuple(facts)
-    if of_switches := frozenset(_by_switches(known)):
+    if of_switches := frozenset(_vlans_from_switches(known)):
         return of_switches
     found: set[str] = set()
-    for one in of_cluster(known):
+    for host_address in of_cluster(known):
         ports = [
             port.interface
             for port in known
-            if isinstance(port, InterfaceMtu) and (port.where, port.bridge) == (one.where, one.interface)
+            if isinstance(port, InterfaceMtu)
+            and (port.where, port.bridge) == (host_address.where, host_address.interface)
         ]
-        own = _vlan(one.interface)
+        own = _vlan(host_address.interface)
         vlans = {own} if own else {_vlan(port) for port in ports}
         if "" in vlans or not vlans:
             return frozenset()
@@ -76,14 +81,14 @@ def vlans_of_cluster(facts: Iterable[Fact]) -> frozenset[str]:
     return frozenset(found)
 
 
-def _by_switches(facts: tuple[Fact, ...]) -> Iterator[str]:
+def _vlans_from_switches(facts: tuple[Fact, ...]) -> Iterator[str]:
     """Yield the VLANs in which a switch has an address in the cluster's network."""
     cluster = _addresses(facts)
-    for one in facts:
-        if isinstance(one, Snooping) and one.vlan and one.address:
-            network = ip_interface(one.address).network
+    for fact in facts:
+        if isinstance(fact, Snooping) and fact.vlan and fact.address:
+            network = ip_interface(fact.address).network
             if any(address in network for address in cluster):
-                yield one.vlan
+                yield fact.vlan
 
 
 def _vlan(interface: str) -> str:
@@ -92,10 +97,10 @@ def _vlan(interface: str) -> str:
 
 
 def _names(facts: Iterable[Fact]) -> Iterator[str]:
-    for one in facts:
-        if isinstance(one, ProbeFigures):
-            yield from (one.where, one.peer)
-        elif isinstance(one, TotemSettings):
-            yield from one.addresses
-        elif isinstance(one, ClusterSeen):
-            yield from one.members
+    for fact in facts:
+        if isinstance(fact, ProbeFigures):
+            yield from (fact.where, fact.peer)
+        elif isinstance(fact, TotemSettings):
+            yield from fact.addresses
+        elif isinstance(fact, ClusterSeen):
+            yield from fact.members

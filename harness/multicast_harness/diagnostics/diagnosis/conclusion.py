@@ -34,15 +34,15 @@ def conclusion(
     causes = diagnose(facts)
     alike: dict[tuple[str, bool, str], list[Pair]] = {}
     for pair in case.pairs:
-        alike.setdefault((pair.shape.name, pair.unicast_good, _when(pair)), []).append(pair)
-    lines = [_with_losses(pairs, causes) for pairs in alike.values() if not pairs[0].whole]
-    lines += [_silent(one, causes) for one in silent]
-    return (*lines, _complete(case.complete, causes)) if case.complete else tuple(lines)
+        alike.setdefault((pair.shape.name, pair.unicast_good, _loss_timing(pair)), []).append(pair)
+    lines = [_loss_line(pairs, causes) for pairs in alike.values() if not pairs[0].whole]
+    lines += [_no_response_line(fact, causes) for fact in silent]
+    return (*lines, _no_loss_line(case.complete, causes)) if case.complete else tuple(lines)
 
 
-def _with_losses(pairs: Sequence[Pair], causes: tuple[Cause, ...]) -> str:
-    text = f"{names(pair.peer for pair in pairs)}: {_losses(pairs)}{_when(pairs[0])}"
-    return f"{text}. {_cause(causes, [fact for pair in pairs for fact in pair.facts])}"
+def _loss_line(pairs: Sequence[Pair], causes: tuple[Cause, ...]) -> str:
+    text = f"{names(pair.peer for pair in pairs)}: {_losses(pairs)}{_loss_timing(pairs[0])}"
+    return f"{text}. {_describe_cause(causes, [fact for pair in pairs for fact in pair.facts])}"
 
 
 def _losses(pairs: Sequence[Pair]) -> str:
@@ -60,7 +60,7 @@ def _percent(losses: Sequence[int]) -> str:
     return f"{low}%" if low == high else f"{low} to {high}%"
 
 
-def _when(pair: Pair) -> str:
+def _loss_timing(pair: Pair) -> str:
     """Format when multicast was lost, with a leading space. Return an empty string if this is unknown."""
     at_s = pair.pattern.turned_s
     match pair.shape:
@@ -78,13 +78,14 @@ def _when(pair: Pair) -> str:
             return ""
 
 
-def _cause(causes: tuple[Cause, ...], facts: Iterable[Fact]) -> str:
+def _describe_cause(causes: tuple[Cause, ...], facts: Iterable[Fact]) -> str:
     """Describe the best cause that any of these facts supports, and at most one that ties with it."""
     concerned = tuple(facts)
     fitting = [
         cause
         for cause in causes
-        if cause.kind.fault and any(fact in concerned for one in cause.supports for fact in one.facts)
+        if cause.kind.fault
+        and any(fact in concerned for evidence in cause.supports for fact in evidence.facts)
     ]
     if not fitting:
         return (
@@ -97,13 +98,13 @@ def _cause(causes: tuple[Cause, ...], facts: Iterable[Fact]) -> str:
     return f"{certainty(best).capitalize()} cause: {titles}. To confirm it, run `{best.kind.command}`"
 
 
-def _silent(fact: PeerSilent | NothingHeard, causes: tuple[Cause, ...]) -> str:
+def _no_response_line(fact: PeerSilent | NothingHeard, causes: tuple[Cause, ...]) -> str:
     if isinstance(fact, NothingHeard):
-        return f"no datagrams were received for {fact.group}. {_cause(causes, [fact])}"
-    return f"{fact.peer} did not respond. {_cause(causes, [fact])}"
+        return f"no datagrams were received for {fact.group}. {_describe_cause(causes, [fact])}"
+    return f"{fact.peer} did not respond. {_describe_cause(causes, [fact])}"
 
 
-def _complete(pairs: Sequence[Pair], causes: tuple[Cause, ...]) -> str:
+def _no_loss_line(pairs: Sequence[Pair], causes: tuple[Cause, ...]) -> str:
     lasted_s = max((pair.multicast.lasted_s or 0.0 for pair in pairs), default=0.0)
     during = f" in {lasted_s:.0f} s" if lasted_s >= 1 else ""
     text = f"{names(pair.peer for pair in pairs)}: {_losses(pairs)}{during}"

@@ -15,7 +15,7 @@ from multicast_harness.diagnostics.diagnosis.rules import RULES, Weight
 from multicast_harness.diagnostics.diagnosis.switch_findings import nobody_snoops
 
 _NO_FAULT = "no fault found"
-_NO_FIGURES = f"{_NO_FAULT}; add the output of omping to check for multicast loss"
+_NO_PROBE_OUTPUT = f"{_NO_FAULT}; add the output of omping to check for multicast loss"
 
 _FLOODS = f"{_NO_FAULT}; snooping is disabled, so multicast is flooded to every port"
 
@@ -23,25 +23,25 @@ _FLOODS = f"{_NO_FAULT}; snooping is disabled, so multicast is flooded to every 
 def diagnose(facts: Iterable[Fact]) -> tuple[Cause, ...]:
     """Return the causes with a positive score, best first. Ties keep the order of KINDS."""
     case = Complaint(facts)
-    causes = [cause for kind in KINDS if (cause := _weighed(kind, case)) is not None]
+    causes = [cause for kind in KINDS if (cause := _score_cause(kind, case)) is not None]
     return tuple(sorted(causes, key=lambda cause: -cause.score))
 
 
-def _weighed(kind: KnownCause, case: Complaint) -> Cause | None:
+def _score_cause(kind: KnownCause, case: Complaint) -> Cause | None:
     evidence = [
         Evidence(text=f"{finding.text} ({rule.reason})", facts=finding.facts, weight=rule.weight)
         for rule in RULES
         if rule.cause == kind.key and (finding := rule.find(case)) is not None
     ]
-    score = sum(one.weight for one in evidence)
-    supports = tuple(one for one in evidence if one.weight > 0)
+    score = sum(evidence.weight for evidence in evidence)
+    supports = tuple(evidence for evidence in evidence if evidence.weight > 0)
     if score <= 0 or not supports:
         return None
     # Findings of weight FITS can only explain a loss, so they count only if there was one.
-    if kind.fault and not case.troubled and all(one.weight == Weight.FITS for one in supports):
+    if kind.fault and not case.troubled and all(evidence.weight == Weight.FITS for evidence in supports):
         return None
-    against = tuple(one for one in evidence if one.weight < 0)
-    doubtful = not case.troubled and all(one.weight < Weight.POINTS for one in supports)
+    against = tuple(evidence for evidence in evidence if evidence.weight < 0)
+    doubtful = not case.troubled and all(evidence.weight < Weight.POINTS for evidence in supports)
     return Cause(kind=kind, score=score, supports=supports, against=against, doubtful=doubtful)
 
 
@@ -65,13 +65,13 @@ def verdict(
         titles = [cause.title for cause in faults if cause.score == best.score]
         return f"{certainty(best)} cause: {'; or '.join(titles)}"
     if (known or recognised) and (unexplained := review(known, causes, gaps).unexplained):
-        return _why_unverified(Complaint(known), unexplained)
+        return _unverified_verdict(Complaint(known), unexplained)
     short = next((cause for cause in causes if cause.key == "short-test"), None)
     if short is not None:
         return f"{_NO_FAULT}, but the test was too short to be conclusive: {finding_of(short)}"
     if any(cause.key == "middle-of-a-run" for cause in causes):
         return f"{_NO_FAULT}, but the input is only an excerpt from the middle of a test"
-    return _without_causes(known) if known or not recognised else _NO_FIGURES
+    return _verdict_without_causes(known) if known or not recognised else _NO_PROBE_OUTPUT
 
 
 def finding_of(cause: Cause) -> str:
@@ -79,10 +79,10 @@ def finding_of(cause: Cause) -> str:
     return cause.supports[0].text.partition(" (")[0]
 
 
-def _why_unverified(case: Complaint, unexplained: Sequence[Gap]) -> str:
-    if unsure := [one for one in case.all(HostFilter) if drops(case, one) is None]:
-        at = names(one.where for one in unsure) or "a host"
-        dropped = names(one.what for one in unsure)
+def _unverified_verdict(case: Complaint, unexplained: Sequence[Gap]) -> str:
+    if unsure := [firewall for firewall in case.all(HostFilter) if drops(case, firewall) is None]:
+        at = names(firewall.where for firewall in unsure) or "a host"
+        dropped = names(firewall.what for firewall in unsure)
         return f"{at} may drop {dropped}; add the output of `iptables -S; ip -br address` to check"
     if case.failing:
         return "multicast was lost, but the input is not sufficient to determine the cause"
@@ -90,17 +90,17 @@ def _why_unverified(case: Complaint, unexplained: Sequence[Gap]) -> str:
     return f"no known cause matches, but {count} {'line is' if count == 1 else 'lines are'} unexplained"
 
 
-def _without_causes(known: tuple[Fact, ...]) -> str:
+def _verdict_without_causes(known: tuple[Fact, ...]) -> str:
     if not known:
         return "nothing was recognised"
     case = Complaint(known)
     if unclear := case.unclear_vlans:
-        lacking = names(one.vlan for one in unclear)
-        having = names(one.vlan for one in case.queriers_anywhere)
+        missing = names(absence.vlan for absence in unclear)
+        with_querier = names(querier.vlan for querier in case.queriers_anywhere)
         return (
-            f"{_NO_FAULT}, but VLAN {lacking} has no querier, unlike VLAN {having}; add the output of "
+            f"{_NO_FAULT}, but VLAN {missing} has no querier, unlike VLAN {with_querier}; add the output of "
             "omping and `ip -br address` to check whether this affects the cluster"
         )
     if not case.all(ProbeFigures):
-        return _FLOODS if nobody_snoops(case) else _NO_FIGURES
+        return _FLOODS if nobody_snoops(case) else _NO_PROBE_OUTPUT
     return _NO_FAULT

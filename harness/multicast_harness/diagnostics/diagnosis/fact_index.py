@@ -113,12 +113,14 @@ class Complaint:
         self.facts = tuple(facts)
         self.pairs = tuple(_pairs(self.all(ProbeFigures)))
         groups = [pair.multicast.group for pair in self.pairs]
-        told = {fact.family for fact in self.facts if isinstance(fact, NoQuerier | QuerierSeen | Snooping)}
-        told = told or {fact.family for fact in self.all(HostFilter)}
-        is_mld = all(":" in group for group in groups) if groups else told == {Family.MLD}
+        families = {
+            fact.family for fact in self.facts if isinstance(fact, NoQuerier | QuerierSeen | Snooping)
+        }
+        families = families or {fact.family for fact in self.all(HostFilter)}
+        is_mld = all(":" in group for group in groups) if groups else families == {Family.MLD}
         self.family = Family.MLD if is_mld else Family.IGMP
         self.vlans = vlans_of_cluster(self.facts)
-        self.networks = frozenset(network_of(one) for one in of_cluster(self.facts))
+        self.networks = frozenset(network_of(host_address) for host_address in of_cluster(self.facts))
 
     def all(self, kind: type[_F]) -> tuple[_F, ...]:
         """Return the facts of the given type, in their original order."""
@@ -142,9 +144,9 @@ class Complaint:
     def troubled(self) -> bool:
         """Whether a probe lost replies, or corosync logged a problem or has missing nodes or links."""
         lost = any(pair.shape is not Shape.COMPLETE or not pair.unicast_good for pair in self.pairs)
-        logged = any(one.what is not Totem.LEFT for one in self.all(TotemLogged))
-        apart = any(not one.whole for one in self.all(ClusterSeen))
-        cut = any(one.faulty or one.lost for one in self.all(ClusterLink))
+        logged = any(event.what is not Totem.LEFT for event in self.all(TotemLogged))
+        apart = any(not view.whole for view in self.all(ClusterSeen))
+        cut = any(link.faulty or link.lost for link in self.all(ClusterLink))
         return lost or logged or apart or cut or bool(self.silent) or bool(self.all(NothingHeard))
 
     @property
@@ -159,7 +161,11 @@ class Complaint:
 
     def called(self, host: str) -> frozenset[str]:
         """Return a host's name together with its addresses."""
-        own = {one.address.partition("/")[0] for one in self.all(HostAddress) if one.where == host}
+        own = {
+            host_address.address.partition("/")[0]
+            for host_address in self.all(HostAddress)
+            if host_address.where == host
+        }
         return frozenset({host, *own})
 
     def alike(self, one: str, other: str) -> bool:
@@ -169,7 +175,7 @@ class Complaint:
     @property
     def cluster_addresses(self) -> tuple[str, ...]:
         """The addresses listed in the cluster's configuration."""
-        return tuple(address for one in self.all(TotemSettings) for address in one.addresses)
+        return tuple(address for config in self.all(TotemSettings) for address in config.addresses)
 
     def here(self, vlan: str) -> bool:
         """Return whether a VLAN may be the cluster's. This is always true for a non-numeric VLAN name."""
@@ -179,13 +185,19 @@ class Complaint:
     def queriers_anywhere(self) -> tuple[QuerierSeen, ...]:
         """The queriers of the probes' family with a non-zero address, in any VLAN."""
         found = self.all(QuerierSeen)
-        return tuple(one for one in found if one.family is self.family and not is_zero(one.address))
+        return tuple(
+            querier for querier in found if querier.family is self.family and not is_zero(querier.address)
+        )
 
     @property
     def queriers(self) -> tuple[QuerierSeen, ...]:
         """The queriers that may be in the cluster's VLAN."""
         elsewhere = set(self.queriers_of_other_networks)
-        return tuple(one for one in self.queriers_anywhere if self.here(one.vlan) and one not in elsewhere)
+        return tuple(
+            querier
+            for querier in self.queriers_anywhere
+            if self.here(querier.vlan) and querier not in elsewhere
+        )
 
     @property
     def queriers_of_other_networks(self) -> tuple[QuerierSeen, ...]:
@@ -193,18 +205,22 @@ class Complaint:
         if self.vlans or not self.networks:
             return ()
         return tuple(
-            one
-            for one in self.queriers_anywhere
-            if one.vlan
-            and address_of(one.address)
-            and not any(each in network for each in address_of(one.address) for network in self.networks)
+            querier
+            for querier in self.queriers_anywhere
+            if querier.vlan
+            and address_of(querier.address)
+            and not any(
+                address in network for address in address_of(querier.address) for network in self.networks
+            )
         )
 
     @property
     def nobody_queries(self) -> tuple[NoQuerier, ...]:
         """The facts that report a missing querier, for the probes' family."""
         found = self.all(NoQuerier)
-        return tuple(one for one in found if one.family is self.family and self.here(one.vlan))
+        return tuple(
+            absence for absence in found if absence.family is self.family and self.here(absence.vlan)
+        )
 
     @property
     def unclear_vlans(self) -> tuple[NoQuerier, ...]:
@@ -212,16 +228,22 @@ class Complaint:
 
         Some VLANs on a switch need no querier, so a missing one is significant only if multicast was lost.
         """
-        having = {one.vlan for one in self.queriers_anywhere if one.vlan}
-        lacking = [one for one in self.nobody_queries if one.vlan and one.vlan not in having]
-        known = self.vlans or self.troubled or not having
-        return () if known or any(not one.vlan for one in self.nobody_queries) else tuple(lacking)
+        with_querier = {querier.vlan for querier in self.queriers_anywhere if querier.vlan}
+        missing = [
+            absence for absence in self.nobody_queries if absence.vlan and absence.vlan not in with_querier
+        ]
+        known = self.vlans or self.troubled or not with_querier
+        return () if known or any(not absence.vlan for absence in self.nobody_queries) else tuple(missing)
 
     @property
     def snoops(self) -> tuple[Snooping, ...]:
         """The switches with snooping enabled for the probes' family."""
         found = self.all(Snooping)
-        return tuple(one for one in found if one.on and one.family is self.family and self.here(one.vlan))
+        return tuple(
+            switch
+            for switch in found
+            if switch.on and switch.family is self.family and self.here(switch.vlan)
+        )
 
     @property
     def silent(self) -> tuple[PeerSilent, ...]:
@@ -242,28 +264,30 @@ class Complaint:
         Return an empty tuple if there is no such partition. This needs reports from three nodes, two of which
         receive each other, or from one node on each side.
         """
-        hears = {(pair.node, pair.peer): pair.shape is Shape.COMPLETE for pair in self.pairs}
+        receives = {(pair.node, pair.peer): pair.shape is Shape.COMPLETE for pair in self.pairs}
         names = tuple(dict.fromkeys(name for pair in self.pairs for name in (pair.node, pair.peer)))
         if len(self.nodes) < 2 or "" in names or not all(pair.unicast_good for pair in self.pairs):
             return ()
         sides: list[list[str]] = []
         for name in names:
             side = next(
-                (side for side in sides if hears.get((side[0], name), hears.get((name, side[0])))), None
+                (side for side in sides if receives.get((side[0], name), receives.get((name, side[0])))), None
             )
             if side is None:
                 sides.append([name])
             else:
                 side.append(name)
         side_of = {name: index for index, side in enumerate(sides) for name in side}
-        agrees = all((side_of[node] == side_of[peer]) == heard for (node, peer), heard in hears.items())
+        agrees = all(
+            (side_of[node] == side_of[peer]) == received for (node, peer), received in receives.items()
+        )
         several = [len(side) > 1 for side in sides]
         apart = len(sides) > 1 and (all(several) if len(self.nodes) == 2 else any(several))
         return tuple(tuple(side) for side in sides) if agrees and apart else ()
 
     def groups_known(self) -> int:
         """Return the number of group entries in the parsed tables."""
-        return len({(one.where, one.vlan, one.group) for one in self.all(Members)})
+        return len({(entry.where, entry.vlan, entry.group) for entry in self.all(Members)})
 
 
 def is_zero(address: str) -> bool:
@@ -274,22 +298,24 @@ def is_zero(address: str) -> bool:
 def _pairs(figures: tuple[ProbeFigures, ...]) -> Iterator[Pair]:
     """Pair each multicast result with the adjacent unicast result for the same peer, in either order."""
     waiting: dict[tuple[str, str, str], ProbeFigures] = {}
-    for one in figures:
-        key = (one.where, one.tool, one.peer)
+    for result in figures:
+        key = (result.where, result.tool, result.peer)
         other = waiting.pop(key, None)
-        if other is not None and (other.cast is Cast.UNICAST) != (one.cast is Cast.UNICAST):
-            yield _pair(one, other)
+        if other is not None and (other.cast is Cast.UNICAST) != (result.cast is Cast.UNICAST):
+            yield _pair(result, other)
             continue
         if other is not None and other.cast is not Cast.UNICAST:
             yield _pair(other, None)
-        waiting[key] = one
-    for one in waiting.values():
-        if one.cast is not Cast.UNICAST:
-            yield _pair(one, None)
+        waiting[key] = result
+    for result in waiting.values():
+        if result.cast is not Cast.UNICAST:
+            yield _pair(result, None)
 
 
-def _pair(one: ProbeFigures, other: ProbeFigures | None) -> Pair:
-    multicast, unicast = (one, other) if one.cast is not Cast.UNICAST or other is None else (other, one)
+def _pair(result: ProbeFigures, other: ProbeFigures | None) -> Pair:
+    multicast, unicast = (
+        (result, other) if result.cast is not Cast.UNICAST or other is None else (other, result)
+    )
     return Pair(
-        node=one.where, peer=one.peer, multicast=multicast, unicast=unicast, pattern=pattern(multicast)
+        node=result.where, peer=result.peer, multicast=multicast, unicast=unicast, pattern=pattern(multicast)
     )

@@ -33,13 +33,13 @@ class Place:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Seen:
+class _Observation:
     where: str = ""
     at: Place | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ProbeFigures(_Seen):
+class ProbeFigures(_Observation):
     """The unicast, multicast or broadcast replies that one node (``where``) received from one peer.
 
     Requests are numbered from 1 and sent every ``interval_s``. ``first`` and ``last`` are the numbers of the
@@ -84,7 +84,7 @@ class ProbeFigures(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PeerSilent(_Seen):
+class PeerSilent(_Observation):
     """A peer never responded to the node ``where``. ``refused`` means that nothing listens on its port."""
 
     peer: str
@@ -93,7 +93,7 @@ class PeerSilent(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class NothingHeard(_Seen):
+class NothingHeard(_Observation):
     """A group listener (mcfirst) received nothing for ``lasted_s``, which is None if unknown."""
 
     group: str
@@ -101,7 +101,7 @@ class NothingHeard(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class QuerierSeen(_Seen):
+class QuerierSeen(_Observation):
     """A querier is present.
 
     ``own`` means that it is the device ``where``. ``port`` is the port on which its queries arrive, or empty.
@@ -122,7 +122,7 @@ class QuerierSeen(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class NoQuerier(_Seen):
+class NoQuerier(_Observation):
     """No querier is present: a switch knows of none, or no query was received for ``heard_for_s``.
 
     ``configured`` means that the switch nevertheless has a querier configured.
@@ -135,7 +135,7 @@ class NoQuerier(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Snooping(_Seen):
+class Snooping(_Observation):
     """A switch's snooping state and settings. None means that a value is unknown.
 
     ``querier`` means that its own querier is enabled. That querier sends from ``querier_address``, unless
@@ -165,7 +165,7 @@ class Snooping(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Members(_Seen):
+class Members(_Observation):
     """A group has members on these ports. If ``source`` is set, they receive only that source."""
 
     group: str
@@ -175,7 +175,7 @@ class Members(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class RouterPorts(_Seen):
+class RouterPorts(_Observation):
     """The ports on which a switch has detected a router or querier. The list may be empty."""
 
     ports: tuple[str, ...]
@@ -184,7 +184,7 @@ class RouterPorts(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TrunkLacks(_Seen):
+class TrunkLacks(_Observation):
     """A trunk does not carry ``vlans`` in which the switch has hosts. ``to`` is the port's description."""
 
     port: str
@@ -193,7 +193,7 @@ class TrunkLacks(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class InterfaceMtu(_Seen):
+class InterfaceMtu(_Observation):
     """An interface's MTU in bytes and, if it is a bridge port, the name of the bridge."""
 
     interface: str
@@ -237,7 +237,7 @@ class Origin:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HostFilter(_Seen):
+class HostFilter(_Observation):
     """A host's firewall drops a kind of traffic, through the rule or policy quoted in ``words``.
 
     If ``origins`` is empty, this applies to packets from anywhere. ``doubt`` names the information needed to
@@ -259,7 +259,7 @@ class HostFilter(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HostAddress(_Seen):
+class HostAddress(_Observation):
     """An address of a host, with its prefix length (``10.0.0.1/24``) and interface if they are known."""
 
     address: str
@@ -267,7 +267,7 @@ class HostAddress(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupFlooded(_Seen):
+class GroupFlooded(_Observation):
     """Datagrams of a group arrived at a host that has not joined it."""
 
     group: str
@@ -276,7 +276,7 @@ class GroupFlooded(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupArrived(_Seen):
+class GroupArrived(_Observation):
     """A capture contained datagrams from ``source`` to a group. ``interface`` is empty if not specified."""
 
     group: str
@@ -286,7 +286,7 @@ class GroupArrived(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupJoined(_Seen):
+class GroupJoined(_Observation):
     """A host is a member of a group on an interface."""
 
     group: str
@@ -294,7 +294,7 @@ class GroupJoined(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class JoinRefused(_Seen):
+class JoinRefused(_Observation):
     """A host's kernel rejected a program's join ``times`` times. ``group`` is empty if not specified."""
 
     group: str = ""
@@ -303,7 +303,7 @@ class JoinRefused(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupReported(_Seen):
+class GroupReported(_Observation):
     """A capture contained a membership report for a group from the host ``source``."""
 
     group: str
@@ -312,7 +312,7 @@ class GroupReported(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class KernelSetting(_Seen):
+class KernelSetting(_Observation):
     """A kernel setting of a host that affects multicast. ``interface`` may be ``all`` or empty."""
 
     name: str
@@ -321,7 +321,7 @@ class KernelSetting(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ReversePathDrops(_Seen):
+class ReversePathDrops(_Observation):
     """The number of packets that a host's reverse path filter has dropped since boot."""
 
     packets: int
@@ -361,7 +361,7 @@ _TOTEM_DESCRIPTIONS = {
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TotemLogged(_Seen):
+class TotemLogged(_Observation):
     """A corosync log message and the number of times it occurred."""
 
     what: Totem
@@ -369,7 +369,7 @@ class TotemLogged(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TotemSettings(_Seen):
+class TotemSettings(_Observation):
     """The multicast-related settings of a cluster. Empty or None means that a setting is not specified.
 
     ``addresses`` lists the node and network addresses in the configuration.
@@ -384,7 +384,7 @@ class TotemSettings(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ClusterSeen(_Seen):
+class ClusterSeen(_Observation):
     """A node's view of its cluster: the nodes that are present (``members``) and absent (``missing``).
 
     ``count`` is the number of nodes present, even if their names are not listed. ``local`` is this node's
@@ -414,7 +414,7 @@ class ClusterSeen(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ClusterLink(_Seen):
+class ClusterLink(_Observation):
     """A corosync ring or link, with this node's address on it and the IDs of the nodes it has lost.
 
     ``faulty`` is the status that corosync 2 reports for a whole ring.
@@ -427,7 +427,7 @@ class ClusterLink(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TunnelGroup(_Seen):
+class TunnelGroup(_Observation):
     """A VXLAN interface floods through a multicast group of the underlay network."""
 
     group: str
@@ -436,7 +436,7 @@ class TunnelGroup(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Pinged(_Seen):
+class Pinged(_Observation):
     """The result of sending echo requests in packets of ``size`` bytes."""
 
     peer: str
@@ -446,7 +446,7 @@ class Pinged(_Seen):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TableOverflow(_Seen):
+class TableOverflow(_Observation):
     """A switch's group table overflowed. A Linux bridge then disables snooping."""
 
     limit: int | None = None

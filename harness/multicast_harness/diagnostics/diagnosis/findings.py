@@ -32,10 +32,10 @@ def of_pairs(pairs: Sequence[Pair]) -> tuple[Fact, ...]:
 
 def names(words: Iterable[str]) -> str:
     """Join names into a list for use in a sentence, removing duplicates and abbreviating long lists."""
-    each = [word for word in dict.fromkeys(words) if word]
-    if len(each) > MOST_NAMES:
-        return f"{', '.join(each[: MOST_NAMES - 1])} and {len(each) - MOST_NAMES + 1} more"
-    return ", ".join(each[:-1]) + (" and " if len(each) > 1 else "") + (each[-1] if each else "")
+    unique = [word for word in dict.fromkeys(words) if word]
+    if len(unique) > MOST_NAMES:
+        return f"{', '.join(unique[: MOST_NAMES - 1])} and {len(unique) - MOST_NAMES + 1} more"
+    return ", ".join(unique[:-1]) + (" and " if len(unique) > 1 else "") + (unique[-1] if unique else "")
 
 
 def path(pairs: Sequence[Pair]) -> str:

@@ -19,78 +19,88 @@ def drops(case: Complaint, one: HostFilter) -> bool | None:
     """Return whether a firewall drops the cluster's packets, or None if this is unknown."""
     if not one.origins:
         return True
-    possible = [origin for origin in one.origins if _may_be_the_clusters(case, one, origin)] or one.origins
-    if _came(case, one.where):
-        possible = [origin for origin in possible if _lets_probe_in(case, one, origin)] or possible
+    possible = [origin for origin in one.origins if _may_be_cluster_origin(case, one, origin)] or one.origins
+    if _received_probe(case, one.where):
+        possible = [origin for origin in possible if _may_accept_probe(case, one, origin)] or possible
     found = {origin.drops for origin in possible}
     return found.pop() if len(found) == 1 else None
 
 
-def _may_be_the_clusters(case: Complaint, one: HostFilter, origin: Origin) -> bool:
-    interfaces = interfaces_of_cluster(case, one.where)
-    if interfaces and not any(_is_of(origin.interface, name, one.origins) for name in interfaces):
+def _may_be_cluster_origin(case: Complaint, firewall: HostFilter, origin: Origin) -> bool:
+    interfaces = interfaces_of_cluster(case, firewall.where)
+    if interfaces and not any(
+        _matches_interface(origin.interface, name, firewall.origins) for name in interfaces
+    ):
         return False
-    sources = tuple(_peers(case, one.family))
-    return not sources or any(_is_from(origin.network, source, one.origins) for source in sources)
+    sources = tuple(_peers(case, firewall.family))
+    return not sources or any(
+        _matches_network(origin.network, source, firewall.origins) for source in sources
+    )
 
 
-def _is_of(pattern: str, name: str, origins: Iterable[Origin]) -> bool:
+def _matches_interface(pattern: str, name: str, origins: Iterable[Origin]) -> bool:
     """Return whether an interface matches a pattern. An empty pattern matches any unlisted interface."""
     if pattern:
         return name.startswith(pattern[:-1]) if pattern.endswith("*") else name == pattern
-    return not any(one.interface and _is_of(one.interface, name, ()) for one in origins)
+    return not any(origin.interface and _matches_interface(origin.interface, name, ()) for origin in origins)
 
 
-def _is_from(network: str, source: Address, origins: Iterable[Origin]) -> bool:
+def _matches_network(network: str, source: Address, origins: Iterable[Origin]) -> bool:
     """Return whether ``network`` is the most specific listed network that contains ``source``."""
-    around = [named for one in origins if one.network and source in (named := ip_network(one.network))]
-    if not around:
-        return not network
-    return bool(network) and ip_network(network) == max(around, key=lambda named: named.prefixlen)
-
-
-def _lets_probe_in(case: Complaint, one: HostFilter, origin: Origin) -> bool:
-    """Return whether the same firewall may accept omping's multicast from this origin."""
-    beside = [
-        other for other in case.all(HostFilter) if (other.where, other.family) == (one.where, one.family)
+    containing = [
+        named for origin in origins if origin.network and source in (named := ip_network(origin.network))
     ]
-    for what in (Filtered.PROBE, Filtered.MULTICAST):
-        for other in beside:
-            if other.drops is what:
-                known = {each.drops for each in other.origins if _overlap(each, origin, other.origins)}
+    if not containing:
+        return not network
+    return bool(network) and ip_network(network) == max(containing, key=lambda named: named.prefixlen)
+
+
+def _may_accept_probe(case: Complaint, firewall: HostFilter, origin: Origin) -> bool:
+    """Return whether the same firewall may accept omping's multicast from this origin."""
+    related = [
+        other
+        for other in case.all(HostFilter)
+        if (other.where, other.family) == (firewall.where, firewall.family)
+    ]
+    for traffic in (Filtered.PROBE, Filtered.MULTICAST):
+        for other in related:
+            if other.drops is traffic:
+                known = {entry.drops for entry in other.origins if _covers(entry, origin, other.origins)}
                 return known != {True}
     return True
 
 
-def _overlap(one: Origin, wanted: Origin, origins: Iterable[Origin]) -> bool:
+def _covers(entry: Origin, wanted: Origin, origins: Iterable[Origin]) -> bool:
     """Return whether an entry in ``origins`` applies to packets from ``wanted``.
 
     An interface or network that ``origins`` does not list matches the catch-all entry.
     """
-    names, networks = ({each.interface for each in origins}, {each.network for each in origins})
+    names, networks = ({entry.interface for entry in origins}, {entry.network for entry in origins})
     interface = wanted.interface if wanted.interface in names else ""
     network = wanted.network if wanted.network in networks else ""
-    return one.interface == interface and one.network == network
+    return entry.interface == interface and entry.network == network
 
 
-def _came(case: Complaint, where: str) -> bool:
+def _received_probe(case: Complaint, where: str) -> bool:
     """Return whether a host received a probe's multicast."""
     return any(
-        one.received
-        for one in case.all(ProbeFigures)
-        if one.cast is Cast.MULTICAST and case.alike(one.where, where)
+        result.received
+        for result in case.all(ProbeFigures)
+        if result.cast is Cast.MULTICAST and case.alike(result.where, where)
     )
 
 
 def interfaces_of_cluster(case: Complaint, where: str) -> tuple[str, ...]:
     """Return the interfaces of a host whose network contains a peer or the host's own probe."""
-    own = [one for one in of_cluster(case.facts) if one.where in {where, ""}]
-    return tuple(dict.fromkeys(one.interface for one in own))
+    own = [host_address for host_address in of_cluster(case.facts) if host_address.where in {where, ""}]
+    return tuple(dict.fromkeys(host_address.interface for host_address in own))
 
 
 def _peers(case: Complaint, family: Family) -> Iterator[Address]:
     """Yield the peers that are identified by an address of the given family."""
-    for one in case.all(ProbeFigures):
+    for result in case.all(ProbeFigures):
         yield from (
-            address for address in address_of(one.peer) if (address.version == 4) is (family is Family.IGMP)
+            address
+            for address in address_of(result.peer)
+            if (address.version == 4) is (family is Family.IGMP)
         )

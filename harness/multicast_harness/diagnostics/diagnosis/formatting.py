@@ -47,7 +47,7 @@ def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case per f
     """Describe a fact briefly, omitting the host or switch that it concerns (``fact.where``)."""
     match fact:
         case ProbeFigures():
-            return _figures(fact)
+            return _describe_probe(fact)
         case PeerSilent(peer=peer, refused=refused):
             text = f"{peer or 'the server'} did not respond"
             return text + (": connection refused" if refused else "")
@@ -56,8 +56,8 @@ def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case per f
         case QuerierSeen():
             return _querier(fact)
         case NoQuerier(heard_for_s=heard_for_s):
-            heard = f" detected for {heard_for_s:.0f} s" if heard_for_s is not None else ""
-            return f"{fact.family.value}: no querier{heard}{_in_vlan(fact.vlan)}"
+            duration = f" detected for {heard_for_s:.0f} s" if heard_for_s is not None else ""
+            return f"{fact.family.value}: no querier{duration}{_in_vlan(fact.vlan)}"
         case Snooping():
             return _snooping(fact)
         case Members(group=group, ports=ports, source=source):
@@ -71,7 +71,7 @@ def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case per f
         case InterfaceMtu(interface=interface, mtu=mtu, bridge=bridge):
             return f"{interface} has an MTU of {mtu}" + (f" and is a port of {bridge}" if bridge else "")
         case HostFilter():
-            return f"{_drops(fact)}: {fact.words}" + (f" ({fact.doubt})" if fact.doubt else "")
+            return f"{_describe_firewall(fact)}: {fact.words}" + (f" ({fact.doubt})" if fact.doubt else "")
         case HostAddress(address=address, interface=interface):
             return f"has the address {address}" + (f" on {interface}" if interface else "")
         case ReversePathDrops(packets=packets):
@@ -82,7 +82,7 @@ def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case per f
             )
             return text + (f" ({times} times)" if times > 1 else "")
         case GroupArrived() | GroupJoined() | GroupReported() | KernelSetting():
-            return _at_host(fact)
+            return _describe_host_fact(fact)
         case TotemLogged(what=what, times=times):
             return f"corosync {what.description}" + (f" ({times} times)" if times > 1 else "")
         case TotemSettings():
@@ -108,7 +108,7 @@ def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case per f
             assert_never(fact)
 
 
-def _at_host(fact: GroupArrived | GroupJoined | GroupReported | KernelSetting) -> str:
+def _describe_host_fact(fact: GroupArrived | GroupJoined | GroupReported | KernelSetting) -> str:
     match fact:
         case GroupArrived(group=group, source=source, datagrams=datagrams, interface=interface):
             text = f"received {_count(datagrams)} from {source} to {group}"
@@ -153,38 +153,38 @@ def _cluster(fact: ClusterSeen) -> str:
     return ", ".join(parts)
 
 
-def _drops(fact: HostFilter) -> str:
+def _describe_firewall(fact: HostFilter) -> str:
     """Describe a firewall's effect, for example "drops IGMP, except from vmbr1"."""
-    what = fact.what
+    traffic = fact.what
     if not fact.origins:
-        return f"drops {what}"
-    spared = [_origin(one) for one in fact.origins if one.drops is False]
-    caught = [_origin(one) for one in fact.origins if one.drops]
-    if len(spared) == len(fact.origins):
-        return f"accepts {what}"
-    if not spared or not caught:
-        return f"may drop {what}" + (f", except from {', '.join(spared)}" if spared else "")
-    others = any(one.drops and not one.interface and not one.network for one in fact.origins)
+        return f"drops {traffic}"
+    accepted = [_origin(origin) for origin in fact.origins if origin.drops is False]
+    dropped = [_origin(origin) for origin in fact.origins if origin.drops]
+    if len(accepted) == len(fact.origins):
+        return f"accepts {traffic}"
+    if not accepted or not dropped:
+        return f"may drop {traffic}" + (f", except from {', '.join(accepted)}" if accepted else "")
+    others = any(origin.drops and not origin.interface and not origin.network for origin in fact.origins)
     return (
-        f"drops {what}, except from {', '.join(spared)}"
+        f"drops {traffic}, except from {', '.join(accepted)}"
         if others
-        else f"drops {what} from {', '.join(caught)}"
+        else f"drops {traffic} from {', '.join(dropped)}"
     )
 
 
-def _origin(one: Origin) -> str:
-    return " on ".join(part for part in (one.network, one.interface) if part) or "elsewhere"
+def _origin(origin: Origin) -> str:
+    return " on ".join(part for part in (origin.network, origin.interface) if part) or "elsewhere"
 
 
 def _in_vlan(vlan: str) -> str:
     return f" in VLAN {vlan}" if vlan else ""
 
 
-def _figures(fact: ProbeFigures) -> str:
+def _describe_probe(fact: ProbeFigures) -> str:
     seen = pattern(fact)
     counted = f"{fact.received} of {fact.sent} {fact.cast.value} replies"
     counted += f" starting at sequence number {fact.skipped + 1}" if fact.skipped else ""
-    twice = f", {fact.duplicates} duplicated" if fact.duplicates else ""
+    duplicated = f", {fact.duplicates} duplicated" if fact.duplicates else ""
     at = f"{seen.turned_s:.0f} s" if seen.turned_s is not None else f"reply {seen.turned}"
     match seen.shape:
         case Shape.STOPPED:
@@ -199,7 +199,7 @@ def _figures(fact: ProbeFigures) -> str:
             when = ""
         case _:
             assert_never(seen.shape)
-    return f"{fact.peer}: {counted}, {fact.loss_percent}% lost{when}{twice}"
+    return f"{fact.peer}: {counted}, {fact.loss_percent}% lost{when}{duplicated}"
 
 
 def _querier(fact: QuerierSeen) -> str:
@@ -244,22 +244,22 @@ def _snooping(fact: Snooping) -> str:
 def fact_data(fact: Fact) -> dict[str, object]:
     """Convert a fact to a dictionary with its type and its known fields."""
     data: dict[str, object] = {"fact": type(fact).__name__}
-    for one in fields(fact):
-        value = getattr(fact, one.name)
-        if value is not None and value != "" and (value or one.name != "origins"):
-            data[one.name] = _plain(value)
+    for field in fields(fact):
+        value = getattr(fact, field.name)
+        if value is not None and value != "" and (value or field.name != "origins"):
+            data[field.name] = _to_json_value(value)
     return data
 
 
-def _plain(value: object) -> object:
+def _to_json_value(value: object) -> object:
     if isinstance(value, Enum):
         return value.value
     if isinstance(value, Place):
         return {"file": value.source, "line": value.line, "verified": value.verified}
     if isinstance(value, Origin):
-        return {one.name: getattr(value, one.name) for one in fields(value)}
+        return {field.name: getattr(value, field.name) for field in fields(value)}
     if isinstance(value, tuple):
-        return [_plain(one) for one in value]
+        return [_to_json_value(item) for item in value]
     return value
 
 
@@ -271,8 +271,8 @@ def cause_data(cause: Cause) -> dict[str, object]:
         "title": kind.title,
         "fault": kind.fault,
         "score": cause.score,
-        "supports": [_evidence_data(one) for one in cause.supports],
-        "against": [_evidence_data(one) for one in cause.against],
+        "supports": [_evidence_data(evidence) for evidence in cause.supports],
+        "against": [_evidence_data(evidence) for evidence in cause.against],
         "test": {"command": kind.command, "at": kind.at, "tells": kind.tells},
         "remedy": kind.remedy,
         "catalogue": kind.catalogue or None,

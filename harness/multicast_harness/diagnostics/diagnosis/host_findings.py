@@ -33,43 +33,43 @@ from multicast_harness.net.protocols.probes.program import Cast
 
 _STRICT = 1
 """rp_filter 1 drops packets whose reply would use another interface. Mode 2 accepts any return route."""
-_USUAL_MTU = 1500
-_BY_UNICAST = frozenset({"udpu", "knet"})
-_OMPING = "232.43.211.234"
+_DEFAULT_MTU = 1500
+_UNICAST_TRANSPORTS = frozenset({"udpu", "knet"})
+_OMPING_GROUP = "232.43.211.234"
 """omping's default group."""
 
 
-def _own(case: Complaint) -> frozenset[str]:
+def _local_addresses(case: Complaint) -> frozenset[str]:
     """Return the addresses of the reporting hosts. Their own datagrams do not count as arrivals."""
-    addresses = {one.address.partition("/")[0] for one in case.all(HostAddress)}
-    return frozenset(addresses | {one.where for one in case.all(ProbeFigures)})
+    addresses = {host_address.address.partition("/")[0] for host_address in case.all(HostAddress)}
+    return frozenset(addresses | {result.where for result in case.all(ProbeFigures)})
 
 
 def arrived_and_not_heard(case: Complaint) -> Found | None:
     """Find groups whose datagrams appear in a host's capture but did not reach its socket."""
-    own = _own(case)
+    own = _local_addresses(case)
     shown: list[Fact] = []
     groups: list[str] = []
-    for one in case.all(GroupArrived):
-        deaf = [] if one.source in own else list(_deaf(case, one))
-        if deaf:
-            groups.append(one.group)
-            shown += [one, *deaf]
+    for stream in case.all(GroupArrived):
+        receivers = [] if stream.source in own else list(_receivers_without_data(case, stream))
+        if receivers:
+            groups.append(stream.group)
+            shown += [stream, *receivers]
     return found(
         f"datagrams for {names(groups)} reached the interface, but no application received them",
         dict.fromkeys(shown),
     )
 
 
-def _deaf(case: Complaint, arrived: GroupArrived) -> Iterable[Fact]:
+def _receivers_without_data(case: Complaint, arrived: GroupArrived) -> Iterable[Fact]:
     for listened in case.all(NothingHeard):
         if listened.group == arrived.group and case.alike(listened.where, arrived.where):
             yield listened
-    for one in case.all(ProbeFigures):
-        group = one.group or (_OMPING if one.tool == "omping" else "")
-        lost = one.cast is Cast.MULTICAST and one.sent and not one.received
-        if lost and group == arrived.group and case.alike(one.where, arrived.where):
-            yield one
+    for result in case.all(ProbeFigures):
+        group = result.group or (_OMPING_GROUP if result.tool == "omping" else "")
+        lost = result.cast is Cast.MULTICAST and result.sent and not result.received
+        if lost and group == arrived.group and case.alike(result.where, arrived.where):
+            yield result
 
 
 def joined_elsewhere(case: Complaint) -> Found | None:
@@ -78,42 +78,54 @@ def joined_elsewhere(case: Complaint) -> Found | None:
     texts: list[str] = []
     for joined in case.all(GroupJoined):
         seen = {
-            one.interface for one in case.all(GroupArrived) if one.group == joined.group and one.interface
+            stream.interface
+            for stream in case.all(GroupArrived)
+            if stream.group == joined.group and stream.interface
         }
         right = seen or set(interfaces_of_cluster(case, joined.where))
-        on = {one.interface for one in case.all(GroupJoined) if one.group == joined.group}
+        on = {
+            membership.interface for membership in case.all(GroupJoined) if membership.group == joined.group
+        }
         if right and not right & on and joined.interface != "lo":
             wrong.append(joined)
-            right_one = names(sorted(right))
+            expected = names(sorted(right))
             texts.append(
-                f"{joined.group} is joined on {joined.interface}, but its traffic arrives on {right_one}"
+                f"{joined.group} is joined on {joined.interface}, but its traffic arrives on {expected}"
             )
     return found("; ".join(dict.fromkeys(texts)), wrong)
 
 
 def strict_reverse_path(case: Complaint) -> Found | None:
     """Find interfaces with strict reverse path filtering."""
-    strict = [one for one in case.all(KernelSetting) if one.name == "rp_filter" and one.value == _STRICT]
-    return found(f"rp_filter is 1 for {names(one.interface or 'a host' for one in strict)}", strict)
+    strict = [
+        setting
+        for setting in case.all(KernelSetting)
+        if setting.name == "rp_filter" and setting.value == _STRICT
+    ]
+    return found(f"rp_filter is 1 for {names(setting.interface or 'a host' for setting in strict)}", strict)
 
 
 def reverse_path_dropped(case: Complaint) -> Found | None:
     """Find hosts whose reverse path filter has dropped packets."""
-    drops = [one for one in case.all(ReversePathDrops) if one.packets]
-    counts = names(f"{one.packets} packets" + (f" on {one.where}" if one.where else "") for one in drops)
+    drops = [counter for counter in case.all(ReversePathDrops) if counter.packets]
+    counts = names(
+        f"{counter.packets} packets" + (f" on {counter.where}" if counter.where else "") for counter in drops
+    )
     return found(f"rp_filter has dropped {counts}", drops)
 
 
 def group_arrived(case: Complaint) -> Found | None:
     """Find multicast from other hosts that reached a host's interface."""
-    own = _own(case)
-    came = [one for one in case.all(GroupArrived) if one.source not in own]
-    sources = names(one.source for one in came)
-    return found(f"datagrams for {names(one.group for one in came)} arrived from {sources}", came)
+    own = _local_addresses(case)
+    delivered = [stream for stream in case.all(GroupArrived) if stream.source not in own]
+    sources = names(stream.source for stream in delivered)
+    return found(
+        f"datagrams for {names(stream.group for stream in delivered)} arrived from {sources}", delivered
+    )
 
 
-def _logged(case: Complaint, *what: Totem) -> tuple[TotemLogged, ...]:
-    return tuple(one for one in case.all(TotemLogged) if one.what in what)
+def _logged(case: Complaint, *kinds: Totem) -> tuple[TotemLogged, ...]:
+    return tuple(event for event in case.all(TotemLogged) if event.what in kinds)
 
 
 def totem_lost_multicast(case: Complaint) -> Found | None:
@@ -151,7 +163,7 @@ def totem_cannot_form(case: Complaint) -> Found | None:
 
 def totem_is_on_loopback(case: Complaint) -> Found | None:
     """Detect that corosync is bound to 127.0.0.1."""
-    links = [one for one in case.all(ClusterLink) if one.address.startswith("127.")]
+    links = [link for link in case.all(ClusterLink) if link.address.startswith("127.")]
     return found("corosync is bound to 127.0.0.1", (*_logged(case, Totem.LOOPBACK), *links))
 
 
@@ -162,15 +174,15 @@ def totem_was_not_scheduled(case: Complaint) -> Found | None:
 
 def totem_goes_by_unicast(case: Complaint) -> Found | None:
     """Detect that the cluster uses a transport that needs no multicast."""
-    settings = [one for one in case.all(TotemSettings) if one.transport in _BY_UNICAST]
-    return found(f"corosync's transport is {names(one.transport for one in settings)}", settings)
+    settings = [config for config in case.all(TotemSettings) if config.transport in _UNICAST_TRANSPORTS]
+    return found(f"corosync's transport is {names(config.transport for config in settings)}", settings)
 
 
 def totem_mtu_too_large(case: Complaint) -> Found | None:
     """Detect that corosync's netmtu exceeds the MTU of a cluster interface."""
-    mtus = [one for one in case.all(InterfaceMtu) if one.interface in _cluster_interfaces(case)]
+    mtus = [port for port in case.all(InterfaceMtu) if port.interface in _cluster_interfaces(case)]
     for settings in case.all(TotemSettings):
-        small = [one for one in mtus if settings.mtu is not None and one.mtu < settings.mtu]
+        small = [port for port in mtus if settings.mtu is not None and port.mtu < settings.mtu]
         if small:
             text = f"netmtu is {settings.mtu}, but the MTU of {small[0].interface} is {small[0].mtu}"
             return found(text, (settings, *small))
@@ -178,89 +190,97 @@ def totem_mtu_too_large(case: Complaint) -> Found | None:
 
 
 def _cluster_interfaces(case: Complaint) -> set[str]:
-    hosts = dict.fromkeys(one.where for one in case.all(HostAddress))
+    hosts = dict.fromkeys(host_address.where for host_address in case.all(HostAddress))
     return {name for host in hosts for name in interfaces_of_cluster(case, host)}
 
 
 def long_pings_lost(case: Complaint) -> Found | None:
     """Find pings of a size used by hosts or corosync that were all lost while shorter packets arrived."""
-    wide = [one.mtu for one in case.all(InterfaceMtu) if one.interface != "lo"]
-    wide += [one.mtu for one in case.all(TotemSettings) if one.mtu is not None]
-    came = [one.size for one in case.all(Pinged) if one.received]
-    came += [one.size or 0 for one in case.all(ProbeFigures) if one.received]
+    mtus = [port.mtu for port in case.all(InterfaceMtu) if port.interface != "lo"]
+    mtus += [config.mtu for config in case.all(TotemSettings) if config.mtu is not None]
+    delivered = [ping.size for ping in case.all(Pinged) if ping.received]
+    delivered += [result.size or 0 for result in case.all(ProbeFigures) if result.received]
     lost = [
-        one
-        for one in case.all(Pinged)
-        if one.sent and not one.received and min(came, default=one.size) < one.size
-        if one.size <= max(wide, default=_USUAL_MTU)
+        ping
+        for ping in case.all(Pinged)
+        if ping.sent and not ping.received and min(delivered, default=ping.size) < ping.size
+        if ping.size <= max(mtus, default=_DEFAULT_MTU)
     ]
-    sizes = names(f"{one.size} bytes" for one in lost)
-    peers = names(one.peer for one in lost)
+    sizes = names(f"{ping.size} bytes" for ping in lost)
+    peers = names(ping.peer for ping in lost)
     return found(f"pings of {sizes} to {peers} were lost, but smaller packets were delivered", lost)
 
 
 def totem_mtu_is_jumbo(case: Complaint) -> Found | None:
     """Detect a netmtu above the usual MTU when no interface is known to support jumbo frames."""
-    large = [one for one in case.all(TotemSettings) if one.mtu is not None and one.mtu > _USUAL_MTU]
-    wide = any(one.mtu > _USUAL_MTU and one.interface != "lo" for one in case.all(InterfaceMtu))
-    return found(f"netmtu is {names(str(one.mtu) for one in large)}", () if wide else large)
+    large = [
+        config for config in case.all(TotemSettings) if config.mtu is not None and config.mtu > _DEFAULT_MTU
+    ]
+    wide = any(port.mtu > _DEFAULT_MTU and port.interface != "lo" for port in case.all(InterfaceMtu))
+    return found(f"netmtu is {names(str(config.mtu) for config in large)}", () if wide else large)
 
 
 def tunnel_floods_by_group(case: Complaint) -> Found | None:
     """Find VXLANs that flood through a multicast group of the underlay network."""
     tunnels = case.all(TunnelGroup)
-    each = names(f"{one.interface or 'a VXLAN'} to {one.group}" for one in tunnels)
-    return found(f"VXLAN flooding depends on a multicast group in the underlay network: {each}", tunnels)
+    description = names(f"{tunnel.interface or 'a VXLAN'} to {tunnel.group}" for tunnel in tunnels)
+    return found(
+        f"VXLAN flooding depends on a multicast group in the underlay network: {description}", tunnels
+    )
 
 
 def tunnel_joins_on_a_port(case: Complaint) -> Found | None:
     """Find VXLANs that joined their group on a bridge port, whose packets all go to the bridge."""
     wrong = [
-        (one, port) for one in case.all(TunnelGroup) if (port := _port_of_bridge(case, one.where, one.via))
+        (tunnel, port)
+        for tunnel in case.all(TunnelGroup)
+        if (port := _port_of_bridge(case, tunnel.where, tunnel.via))
     ]
     texts = (
-        f"{one.interface or 'a VXLAN'} uses {one.via}, which is a port of {port.bridge}"
-        for one, port in wrong
+        f"{tunnel.interface or 'a VXLAN'} uses {tunnel.via}, which is a port of {port.bridge}"
+        for tunnel, port in wrong
     )
     return found(names(texts), [fact for pair in wrong for fact in pair])
 
 
 def joined_on_a_port(case: Complaint) -> Found | None:
     """Find groups that a program joined on a bridge port, whose packets all go to the bridge."""
-    of_tunnels = {one.group for one in case.all(TunnelGroup)}
+    of_tunnels = {tunnel.group for tunnel in case.all(TunnelGroup)}
     wrong = [
-        (one, port)
-        for one in case.all(GroupJoined)
-        if one.group not in of_tunnels and (port := _port_of_bridge(case, one.where, one.interface))
+        (membership, port)
+        for membership in case.all(GroupJoined)
+        if membership.group not in of_tunnels
+        and (port := _port_of_bridge(case, membership.where, membership.interface))
     ]
     texts = (
-        f"{one.group} is joined on {one.interface}, which is a port of {port.bridge}" for one, port in wrong
+        f"{membership.group} is joined on {membership.interface}, which is a port of {port.bridge}"
+        for membership, port in wrong
     )
     return found(names(texts), [fact for pair in wrong for fact in pair])
 
 
 def _port_of_bridge(case: Complaint, host: str, interface: str) -> InterfaceMtu | None:
     """Return the fact showing that a host's interface is a bridge port, or None."""
-    ports = (one for one in case.all(InterfaceMtu) if one.bridge and one.interface == interface)
-    return next((one for one in ports if interface and case.alike(one.where, host)), None)
+    ports = (port for port in case.all(InterfaceMtu) if port.bridge and port.interface == interface)
+    return next((port for port in ports if interface and case.alike(port.where, host)), None)
 
 
 def joins_were_refused(case: Complaint) -> Found | None:
     """Find programs that reported that the kernel rejected a join."""
     refused = case.all(JoinRefused)
-    at = names(one.where for one in refused) or "a host"
-    groups = names(one.group for one in refused) or "a group"
+    at = names(join.where for join in refused) or "a host"
+    groups = names(join.group for join in refused) or "a group"
     return found(f"the kernel on {at} rejected a join for {groups}: no buffer space available", refused)
 
 
 def memberships_are_at_their_limit(case: Complaint) -> Found | None:
     """Find a host that has joined at least as many groups as the per-socket limit."""
-    limits = [one for one in case.all(KernelSetting) if one.name == "igmp_max_memberships"]
+    limits = [setting for setting in case.all(KernelSetting) if setting.name == "igmp_max_memberships"]
     for limit in limits:
         joined = [
-            one
-            for one in case.all(GroupJoined)
-            if case.alike(one.where, limit.where) and ip_address(one.group).version == 4
+            membership
+            for membership in case.all(GroupJoined)
+            if case.alike(membership.where, limit.where) and ip_address(membership.group).version == 4
         ]
         if len(joined) >= limit.value > 0:
             text = f"the host has joined {len(joined)} groups, and the limit per socket is {limit.value}"
@@ -293,8 +313,12 @@ def filter_drops_sent(case: Complaint) -> Found | None:
 
 def filter_drops_probe(case: Complaint) -> Found | None:
     """Find host firewalls that drop omping's multicast but accept the cluster's."""
-    figures = [one for one in case.all(ProbeFigures) if one.tool == "omping" and one.cast is Cast.MULTICAST]
-    if not figures or any(one.received for one in figures) or _filters(case, Filtered.MULTICAST, True):
+    figures = [
+        result
+        for result in case.all(ProbeFigures)
+        if result.tool == "omping" and result.cast is Cast.MULTICAST
+    ]
+    if not figures or any(result.received for result in figures) or _filters(case, Filtered.MULTICAST, True):
         return None
     return _drops(case, Filtered.PROBE)
 
@@ -302,7 +326,7 @@ def filter_drops_probe(case: Complaint) -> Found | None:
 def filter_may_drop_igmp(case: Complaint) -> Found | None:
     """Find host firewalls that may drop IGMP, depending on information missing from the input."""
     filters = _filters(case, Filtered.IGMP, None)
-    return found(_rules(filters, "may drop"), filters)
+    return found(_describe_rules(filters, "may drop"), filters)
 
 
 def never_came_or_may_be_dropped(case: Complaint) -> Found | None:
@@ -311,40 +335,47 @@ def never_came_or_may_be_dropped(case: Complaint) -> Found | None:
     filters = _filters(case, Filtered.MULTICAST, None)
     if lost is None or not filters:
         return lost
-    return found(f"{lost.text}; {_rules(filters, 'may drop')}", (*lost.facts, *filters))
+    return found(f"{lost.text}; {_describe_rules(filters, 'may drop')}", (*lost.facts, *filters))
 
 
 def filter_lets_igmp(case: Complaint) -> Found | None:
     """Find host firewalls that drop IGMP in general but accept it from the cluster."""
-    return _lets_in(case, Filtered.IGMP)
+    return _accepts(case, Filtered.IGMP)
 
 
 def filter_lets_multicast(case: Complaint) -> Found | None:
     """Find host firewalls that drop multicast in general but accept it from the cluster."""
-    return _lets_in(case, Filtered.MULTICAST)
+    return _accepts(case, Filtered.MULTICAST)
 
 
-def _lets_in(case: Complaint, what: Filtered) -> Found | None:
-    filters = _filters(case, what, False)
-    spared = names(
-        one.interface or one.network for each in filters for one in each.origins if one.drops is False
+def _accepts(case: Complaint, traffic: Filtered) -> Found | None:
+    filters = _filters(case, traffic, False)
+    accepted = names(
+        origin.interface or origin.network
+        for firewall in filters
+        for origin in firewall.origins
+        if origin.drops is False
     )
-    at = names(one.where for one in filters) or "a host"
-    return found(f"{at} accepts packets from {spared or 'the cluster'}", filters)
+    at = names(firewall.where for firewall in filters) or "a host"
+    return found(f"{at} accepts packets from {accepted or 'the cluster'}", filters)
 
 
-def _filters(case: Complaint, what: Filtered, sure: bool | None) -> list[HostFilter]:
-    of_it = [one for one in case.all(HostFilter) if one.drops is what and one.family is case.family]
-    return [one for one in of_it if drops(case, one) is sure]
+def _filters(case: Complaint, traffic: Filtered, sure: bool | None) -> list[HostFilter]:
+    matching = [
+        firewall
+        for firewall in case.all(HostFilter)
+        if firewall.drops is traffic and firewall.family is case.family
+    ]
+    return [firewall for firewall in matching if drops(case, firewall) is sure]
 
 
-def _drops(case: Complaint, what: Filtered) -> Found | None:
-    filters = _filters(case, what, True)
-    return found(_rules(filters, "drops"), filters)
+def _drops(case: Complaint, traffic: Filtered) -> Found | None:
+    filters = _filters(case, traffic, True)
+    return found(_describe_rules(filters, "drops"), filters)
 
 
-def _rules(filters: Sequence[HostFilter], does: str) -> str:
+def _describe_rules(filters: Sequence[HostFilter], does: str) -> str:
     """Describe the effect of the firewalls, quoting the responsible rules or policies."""
-    rules = "; ".join(dict.fromkeys(one.words for one in filters))
-    at = names(one.where for one in filters) or "a host"
-    return f"{at} {does} {names(one.what for one in filters)}: {rules}"
+    rules = "; ".join(dict.fromkeys(firewall.words for firewall in filters))
+    at = names(firewall.where for firewall in filters) or "a host"
+    return f"{at} {does} {names(firewall.what for firewall in filters)}: {rules}"

@@ -19,12 +19,12 @@ _FAMILIES = {Dialect.IGMP: Family.IGMP, Dialect.MLD: Family.MLD}
 def facts_of(summary: Summary, interface: str) -> tuple[Fact, ...]:
     """Return the facts in a summary. ``interface`` is the interface that was listened on."""
     return (
-        *(fact for network in summary.networks for fact in _of_network(network, summary, interface)),
+        *(fact for network in summary.networks for fact in _network_facts(network, summary, interface)),
         *_floods(summary, interface),
     )
 
 
-def _of_network(network: HeardNetwork, summary: Summary, interface: str) -> Iterator[Fact]:
+def _network_facts(network: HeardNetwork, summary: Summary, interface: str) -> Iterator[Fact]:
     family, vlan = _FAMILIES[network.dialect], ".".join(map(str, network.vlans))
     if network.asked and not network.lost:
         for querier in network.queriers:

@@ -74,16 +74,16 @@ def pattern(figures: ProbeFigures) -> Pattern:
         return Pattern(shape=Shape.COMPLETE)
     # A stop can be detected only if the number of the last reply is known.
     if figures.last is not None and figures.gaps is not None:
-        return _of_runs(figures, figures.last, figures.gaps)
+        return _classify_gaps(figures, figures.last, figures.gaps)
     if (
         figures.first is not None
         and _last(figures) - figures.first + 1 - figures.received <= GOOD_LOSS * lost
     ):
-        return _late(figures, figures.first)
-    return Pattern(shape=Shape.SOME_LOST, turned_s=_if_at_one_end(figures))
+        return _late_start(figures, figures.first)
+    return Pattern(shape=Shape.SOME_LOST, turned_s=_estimated_stop_s(figures))
 
 
-def _of_runs(figures: ProbeFigures, last: int, gaps: tuple[tuple[int, int], ...]) -> Pattern:
+def _classify_gaps(figures: ProbeFigures, last: int, gaps: tuple[tuple[int, int], ...]) -> Pattern:
     between = sum(end - start + 1 for start, end in gaps)
     after = _last(figures) - last
     before = (figures.first or 1) - 1 - figures.skipped
@@ -91,7 +91,7 @@ def _of_runs(figures: ProbeFigures, last: int, gaps: tuple[tuple[int, int], ...]
     if after >= FEW and after >= 0.8 * lost:
         return Pattern(shape=Shape.STOPPED, turned=last, turned_s=_seconds(figures, last))
     if before >= FEW and before >= 0.8 * lost:
-        return _late(figures, figures.skipped + before + 1)
+        return _late_start(figures, figures.skipped + before + 1)
     longest = max((end - start + 1 for start, end in gaps), default=0)
     if longest >= FEW and sum(1 for start, end in gaps if end - start + 1 >= FEW) + (after >= FEW) >= 1:
         in_blocks = sum(end - start + 1 for start, end in gaps if end - start + 1 >= FEW)
@@ -100,14 +100,14 @@ def _of_runs(figures: ProbeFigures, last: int, gaps: tuple[tuple[int, int], ...]
     return Pattern(shape=Shape.SCATTERED)
 
 
-def _late(figures: ProbeFigures, first: int) -> Pattern:
+def _late_start(figures: ProbeFigures, first: int) -> Pattern:
     seconds = _seconds(figures, first - 1)
     if seconds is not None and seconds <= FIRST_LOST_S:
         return Pattern(shape=Shape.COMPLETE)
     return Pattern(shape=Shape.BEGAN_LATE, turned=first, turned_s=seconds)
 
 
-def _if_at_one_end(figures: ProbeFigures) -> float | None:
+def _estimated_stop_s(figures: ProbeFigures) -> float | None:
     """Return when multicast would have stopped if all losses were at the end of the run."""
     return _seconds(figures, figures.skipped + figures.received)
 

@@ -24,37 +24,37 @@ _ALIAS_MASK = 0x007FFF00
 """The bits of an IPv4 group that map to its MAC address (RFC 1112 section 6.4), except the last octet."""
 
 
-def _at_ageing(pair: Pair) -> bool:
+def _stopped_at_expiry(pair: Pair) -> bool:
     turned_s = pair.pattern.turned_s
     return turned_s is not None and AGES_S[0] <= turned_s <= AGES_S[1]
 
 
 def stopped_when_memberships_age_out(case: Complaint) -> Found | None:
     """Find pairs whose multicast stopped at about the time when memberships age out."""
-    pairs = [pair for pair in case.only_multicast_lost(Shape.STOPPED) if _at_ageing(pair)]
+    pairs = [pair for pair in case.only_multicast_lost(Shape.STOPPED) if _stopped_at_expiry(pair)]
     return found(_stopped(pairs), of_pairs(pairs))
 
 
 def arrived_for_one_interval(case: Complaint) -> Found | None:
     """Find pairs that got about one membership interval of multicast, with no known stop time."""
-    pairs = [pair for pair in case.only_multicast_lost(Shape.SOME_LOST) if _at_ageing(pair)]
+    pairs = [pair for pair in case.only_multicast_lost(Shape.SOME_LOST) if _stopped_at_expiry(pair)]
     text = (
         f"multicast from {path(pairs)} was received for only {seconds(pairs).removeprefix('after ')} in total"
     )
-    return found(f"{text}; {_unicast_of(pairs)}", of_pairs(pairs))
+    return found(f"{text}; {_describe_unicast(pairs)}", of_pairs(pairs))
 
 
 def stopped_otherwise(case: Complaint) -> Found | None:
     """Find pairs whose multicast stopped at a time that matches no usual ageing time."""
-    pairs = [pair for pair in case.only_multicast_lost(Shape.STOPPED) if not _at_ageing(pair)]
+    pairs = [pair for pair in case.only_multicast_lost(Shape.STOPPED) if not _stopped_at_expiry(pair)]
     return found(_stopped(pairs), of_pairs(pairs))
 
 
 def _stopped(pairs: Sequence[Pair]) -> str:
-    return f"multicast from {path(pairs)} stopped {seconds(pairs)}; {_unicast_of(pairs)}"
+    return f"multicast from {path(pairs)} stopped {seconds(pairs)}; {_describe_unicast(pairs)}"
 
 
-def _unicast_of(pairs: Sequence[Pair]) -> str:
+def _describe_unicast(pairs: Sequence[Pair]) -> str:
     """Describe the unicast delivery between the same nodes."""
     tested = [pair.unicast for pair in pairs if pair.unicast is not None]
     if not tested:
@@ -66,7 +66,9 @@ def _unicast_of(pairs: Sequence[Pair]) -> str:
 def never_came(case: Complaint) -> Found | None:
     """Find pairs that received unicast but no multicast."""
     pairs = case.only_multicast_lost(Shape.NEVER)
-    return found(f"no multicast was delivered from {path(pairs)}; {_unicast_of(pairs)}", of_pairs(pairs))
+    return found(
+        f"no multicast was delivered from {path(pairs)}; {_describe_unicast(pairs)}", of_pairs(pairs)
+    )
 
 
 def some_never_came(case: Complaint) -> Found | None:
@@ -90,18 +92,20 @@ def one_peer_never_came(case: Complaint) -> Found | None:
 
 def unicast_lost(case: Complaint) -> Found | None:
     """Find partial unicast loss that is comparable to the multicast loss."""
-    outweighed = set(_outweighed(case))
-    lost = [one for one in _lossy_unicast(case) if one not in outweighed]
-    worst = max((one.loss_percent for one in lost), default=0)
-    return found(f"up to {worst}% of the unicast from {names(one.peer for one in lost)} was also lost", lost)
+    outweighed = set(_minor_unicast_loss(case))
+    lost = [result for result in _lossy_unicast(case) if result not in outweighed]
+    worst = max((result.loss_percent for result in lost), default=0)
+    return found(
+        f"up to {worst}% of the unicast from {names(result.peer for result in lost)} was also lost", lost
+    )
 
 
 def little_unicast_lost(case: Complaint) -> Found | None:
     """Find unicast loss that is far smaller than the multicast loss."""
-    outweighed = set(_outweighed(case))
-    lost = [one for one in _lossy_unicast(case) if one in outweighed]
-    worst = max((one.loss_percent for one in lost), default=0)
-    peers = names(one.peer for one in lost)
+    outweighed = set(_minor_unicast_loss(case))
+    lost = [result for result in _lossy_unicast(case) if result in outweighed]
+    worst = max((result.loss_percent for result in lost), default=0)
+    peers = names(result.peer for result in lost)
     return found(
         f"{worst}% of the unicast from {peers} was also lost, but multicast loss was much higher", lost
     )
@@ -109,18 +113,22 @@ def little_unicast_lost(case: Complaint) -> Found | None:
 
 def _lossy_unicast(case: Complaint) -> list[ProbeFigures]:
     figures = case.all(ProbeFigures)
-    return [one for one in figures if one.cast is Cast.UNICAST and one.received and one.loss >= GOOD_LOSS]
+    return [
+        result
+        for result in figures
+        if result.cast is Cast.UNICAST and result.received and result.loss >= GOOD_LOSS
+    ]
 
 
-def _outweighed(case: Complaint) -> list[ProbeFigures]:
+def _minor_unicast_loss(case: Complaint) -> list[ProbeFigures]:
     """Return the unicast results whose loss is much lower than the multicast loss.
 
     A small unicast loss is compared with the worst multicast loss of any pair.
     """
-    beside = [pair.unicast for pair in case.pairs if pair.unicast is not None and pair.unicast_good]
+    related = [pair.unicast for pair in case.pairs if pair.unicast is not None and pair.unicast_good]
     worst = max((pair.multicast.loss for pair in case.cut_off), default=0.0)
-    little = [one for one in _lossy_unicast(case) if one.loss <= min(LITTLE_LOSS, worst / OUTWEIGHS)]
-    return [*beside, *little]
+    little = [result for result in _lossy_unicast(case) if result.loss <= min(LITTLE_LOSS, worst / OUTWEIGHS)]
+    return [*related, *little]
 
 
 def lost_at_speed(case: Complaint) -> Found | None:
@@ -140,21 +148,23 @@ def lost_all_along(case: Complaint) -> Found | None:
 def _steady_loss(pairs: Sequence[Pair], when: str) -> str:
     losses = sorted(pair.multicast.loss_percent for pair in pairs) or [0]
     share = f"{losses[0]}" if losses[0] == losses[-1] else f"{losses[0]} to {losses[-1]}"
-    return f"{share}% of the multicast from {path(pairs)} was lost {when}; {_unicast_of(pairs)}"
+    return f"{share}% of the multicast from {path(pairs)} was lost {when}; {_describe_unicast(pairs)}"
 
 
 def only_unicast_shown(case: Complaint) -> Found | None:
     """Detect that the input is an excerpt from the middle of a run that has only unicast replies."""
     with_multicast = {(pair.node, pair.peer) for pair in case.pairs}
     alone = [
-        one
-        for one in case.all(ProbeFigures)
-        if one.skipped and one.cast is Cast.UNICAST and (one.where, one.peer) not in with_multicast
+        result
+        for result in case.all(ProbeFigures)
+        if result.skipped
+        and result.cast is Cast.UNICAST
+        and (result.where, result.peer) not in with_multicast
     ]
-    first = min((one.skipped + 1 for one in alone), default=0)
+    first = min((result.skipped + 1 for result in alone), default=0)
     text = (
         f"the input starts at reply {first} and contains only a few unicast replies from "
-        f"{names(one.peer for one in alone)}"
+        f"{names(result.peer for result in alone)}"
     )
     return found(text, alone)
 
@@ -163,7 +173,7 @@ def on_and_off(case: Complaint) -> Found | None:
     """Find pairs whose multicast stopped and resumed."""
     pairs = case.only_multicast_lost(Shape.ON_AND_OFF)
     return found(
-        f"multicast from {path(pairs)} stopped and later resumed; {_unicast_of(pairs)}", of_pairs(pairs)
+        f"multicast from {path(pairs)} stopped and later resumed; {_describe_unicast(pairs)}", of_pairs(pairs)
     )
 
 
@@ -247,13 +257,13 @@ def one_is_mute(case: Complaint) -> Found | None:
     """Find a peer whose multicast all reporting nodes lost while they lost no other multicast."""
     peers = tuple(dict.fromkeys(pair.peer for pair in case.pairs))
     for peer in peers:
-        of_it = case.of_peer(peer)
+        matching = case.of_peer(peer)
         others = [pair for pair in case.pairs if pair.peer != peer]
-        if len(of_it) < 2 or not others:
+        if len(matching) < 2 or not others:
             continue
-        if all(pair.cut for pair in of_it) and all(pair.whole for pair in others):
-            text = f"{names(pair.node for pair in of_it)} lost multicast from {peer}"
-            return found(f"{text}, but not from any other node", of_pairs(of_it))
+        if all(pair.cut for pair in matching) and all(pair.whole for pair in others):
+            text = f"{names(pair.node for pair in matching)} lost multicast from {peer}"
+            return found(f"{text}, but not from any other node", of_pairs(matching))
     return None
 
 
@@ -281,7 +291,7 @@ def stopped_though_queried(case: Complaint) -> Found | None:
     pairs = [pair for pair in case.only_multicast_lost(Shape.STOPPED, Shape.SOME_LOST) if pair.cut]
     if not case.queriers or not pairs:
         return None
-    queriers = names(one.address for one in case.queriers)
+    queriers = names(querier.address for querier in case.queriers)
     text = f"multicast from {path(pairs)} stopped although a querier is present ({queriers})"
     return found(text, (*of_pairs(pairs), *case.queriers))
 
@@ -291,7 +301,9 @@ def never_came_to_one_node(case: Complaint) -> Found | None:
     pairs = case.only_multicast_lost(Shape.NEVER)
     if len(case.nodes) != 1 or len(pairs) < 2 or len(pairs) < len(case.pairs):
         return None
-    return found(f"no multicast was delivered from {path(pairs)}; {_unicast_of(pairs)}", of_pairs(pairs))
+    return found(
+        f"no multicast was delivered from {path(pairs)}; {_describe_unicast(pairs)}", of_pairs(pairs)
+    )
 
 
 def never_came_to_anybody(case: Complaint) -> Found | None:
@@ -299,7 +311,7 @@ def never_came_to_anybody(case: Complaint) -> Found | None:
     pairs = case.only_multicast_lost(Shape.NEVER)
     if len(case.nodes) < 2 or len(pairs) < len(case.pairs):
         return None
-    text = f"no node received any multicast (tested from {path(pairs)}); {_unicast_of(pairs)}"
+    text = f"no node received any multicast (tested from {path(pairs)}); {_describe_unicast(pairs)}"
     return found(text, of_pairs(pairs))
 
 
@@ -320,7 +332,7 @@ def some_multicast_came(case: Complaint) -> Found | None:
 def nothing_heard(case: Complaint) -> Found | None:
     """Find listeners that received nothing for their group."""
     listened = case.all(NothingHeard)
-    return found(f"no datagrams were received for {names(one.group for one in listened)}", listened)
+    return found(f"no datagrams were received for {names(listener.group for listener in listened)}", listened)
 
 
 def never_came_in_ssm_range(case: Complaint) -> Found | None:
@@ -379,13 +391,16 @@ def _ipv4(text: str) -> IPv4Address | None:
 
 def came_twice(case: Complaint) -> Found | None:
     """Find duplicate replies that are too frequent to be incidental."""
-    twice = [
-        one
-        for one in case.all(ProbeFigures)
-        if one.duplicates >= 2 and one.duplicates >= GOOD_LOSS * one.received
+    duplicated = [
+        result
+        for result in case.all(ProbeFigures)
+        if result.duplicates >= 2 and result.duplicates >= GOOD_LOSS * result.received
     ]
-    count = sum(one.duplicates for one in twice)
-    return found(f"{count} duplicate replies were received from {names(one.peer for one in twice)}", twice)
+    count = sum(result.duplicates for result in duplicated)
+    return found(
+        f"{count} duplicate replies were received from {names(result.peer for result in duplicated)}",
+        duplicated,
+    )
 
 
 def only_long_lost(case: Complaint) -> Found | None:
@@ -407,35 +422,37 @@ def only_long_lost(case: Complaint) -> Found | None:
 def somebody_silent(case: Complaint) -> Found | None:
     """Find peers that did not respond at all."""
     silent = case.silent
-    who = names(one.peer for one in silent)
-    dead = [one for one in _no_unicast(case) if one not in _beside_multicast(case)]
+    peers = names(silence.peer for silence in silent)
+    unresponsive = [result for result in _no_unicast(case) if result not in _unicast_with_multicast(case)]
     if not silent:
-        return found(f"{names(one.peer for one in dead)} did not respond, even by unicast", dead)
-    refused = ": connection refused" if any(one.refused for one in silent) else ""
-    return found(f"{who} did not respond, even by unicast{refused}", (*silent, *dead))
+        return found(
+            f"{names(result.peer for result in unresponsive)} did not respond, even by unicast", unresponsive
+        )
+    refused = ": connection refused" if any(silence.refused for silence in silent) else ""
+    return found(f"{peers} did not respond, even by unicast{refused}", (*silent, *unresponsive))
 
 
 def only_multicast_came(case: Complaint) -> Found | None:
     """Find peers whose multicast arrived but whose unicast did not."""
-    lost = [one for one in _no_unicast(case) if one in _beside_multicast(case)]
-    return found(
-        f"multicast replies were received from {names(one.peer for one in lost)}, but no unicast replies",
-        lost,
-    )
+    lost = [result for result in _no_unicast(case) if result in _unicast_with_multicast(case)]
+    peers = names(result.peer for result in lost)
+    return found(f"multicast replies were received from {peers}, but no unicast replies", lost)
 
 
 def _no_unicast(case: Complaint) -> list[ProbeFigures]:
     figures = case.all(ProbeFigures)
-    return [one for one in figures if one.cast is Cast.UNICAST and one.sent and not one.received]
+    return [
+        result for result in figures if result.cast is Cast.UNICAST and result.sent and not result.received
+    ]
 
 
-def _beside_multicast(case: Complaint) -> list[ProbeFigures]:
+def _unicast_with_multicast(case: Complaint) -> list[ProbeFigures]:
     return [pair.unicast for pair in case.pairs if pair.unicast is not None and pair.multicast.received]
 
 
 def silent_to_some_only(case: Complaint) -> Found | None:
     """Find peers that responded to one node but not to another."""
-    missing = {one.peer for one in case.silent}
+    missing = {silence.peer for silence in case.silent}
     answered = [
         pair for pair in case.pairs if pair.peer in missing and pair.unicast and pair.unicast.received
     ]

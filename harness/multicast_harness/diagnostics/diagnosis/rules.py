@@ -53,11 +53,11 @@ def _rule(
 
 
 _QUERIER = "snooping-without-querier"
-_APART = "switches-keep-groups-apart"
-_ALL = "all-multicast-filtered"
+_PARTITIONED = "switches-keep-groups-apart"
+_ALL_FILTERED = "all-multicast-filtered"
 _IGMP = "host-firewall-igmp"
 _FIREWALL = "host-firewall-multicast"
-_LOSES = "path-loses"
+_PACKET_LOSS = "path-loses"
 W = Weight
 
 RULES = (
@@ -165,11 +165,19 @@ RULES = (
         "without queries, the memberships would have expired during the test",
     ),
     _rule(
-        _APART, W.POINTS, probes.two_sides, "each switch knows only its local members and has no router port"
+        _PARTITIONED,
+        W.POINTS,
+        probes.two_sides,
+        "each switch knows only its local members and has no router port",
     ),
-    _rule(_APART, W.FITS, probes.some_never_came, "the sender may be connected to another switch"),
-    _rule(_APART, W.AGAINST, switches.somebody_queries, "each switch learns a router port from the queries"),
-    _rule(_APART, W.RULES_OUT, probes.nothing_failed, "no node is isolated"),
+    _rule(_PARTITIONED, W.FITS, probes.some_never_came, "the sender may be connected to another switch"),
+    _rule(
+        _PARTITIONED,
+        W.AGAINST,
+        switches.somebody_queries,
+        "each switch learns a router port from the queries",
+    ),
+    _rule(_PARTITIONED, W.RULES_OUT, probes.nothing_failed, "no node is isolated"),
     _rule(
         "querier-zero-source",
         W.POINTS,
@@ -464,33 +472,38 @@ RULES = (
         switches.mtus_differ,
         "a frame that fits the larger MTU is dropped at the port with the smaller MTU",
     ),
-    _rule(_ALL, W.POINTS, probes.never_came_to_anybody, "unicast works, but no node receives multicast"),
     _rule(
-        _ALL,
+        _ALL_FILTERED, W.POINTS, probes.never_came_to_anybody, "unicast works, but no node receives multicast"
+    ),
+    _rule(
+        _ALL_FILTERED,
         W.SUGGESTS,
         probes.never_came_to_one_node,
         "the other nodes may not be receiving multicast either",
     ),
-    _rule(_ALL, W.FITS, probes.never_came_to_the_one, "a single pair of nodes is weak evidence"),
-    _rule(_ALL, W.FITS, probes.nothing_heard, "a single receiver is weak evidence"),
+    _rule(_ALL_FILTERED, W.FITS, probes.never_came_to_the_one, "a single pair of nodes is weak evidence"),
+    _rule(_ALL_FILTERED, W.FITS, probes.nothing_heard, "a single receiver is weak evidence"),
     _rule(
-        _ALL,
+        _ALL_FILTERED,
         W.SUGGESTS,
         clusters.every_node_is_alone,
         "the nodes are running but do not receive each other's messages",
     ),
-    _rule(_ALL, W.AGAINST, hosts.totem_goes_by_unicast, "this cluster does not need multicast"),
-    _rule(_ALL, W.RULES_OUT, hosts.group_arrived, "this shows that the network forwards multicast"),
+    _rule(_ALL_FILTERED, W.AGAINST, hosts.totem_goes_by_unicast, "this cluster does not need multicast"),
+    _rule(_ALL_FILTERED, W.RULES_OUT, hosts.group_arrived, "this shows that the network forwards multicast"),
     _rule(
-        _ALL,
+        _ALL_FILTERED,
         W.FITS,
         hosts.totem_lost_multicast,
         "corosync still received the token, which is sent by unicast",
     ),
     _rule(
-        _ALL, W.RULES_OUT, probes.some_multicast_came, "this shows that the network forwards some multicast"
+        _ALL_FILTERED,
+        W.RULES_OUT,
+        probes.some_multicast_came,
+        "this shows that the network forwards some multicast",
     ),
-    _rule(_ALL, W.AGAINST, switches.query_was_heard, "queries are also sent by multicast"),
+    _rule(_ALL_FILTERED, W.AGAINST, switches.query_was_heard, "queries are also sent by multicast"),
     _rule(
         "ssm-range",
         W.FITS,
@@ -550,24 +563,34 @@ RULES = (
         switches.trunk_lacks_vlan,
         "no traffic in that VLAN reaches the other switch",
     ),
-    _rule(_LOSES, W.POINTS, probes.unicast_lost, "snooping does not affect unicast"),
+    _rule(_PACKET_LOSS, W.POINTS, probes.unicast_lost, "snooping does not affect unicast"),
     _rule(
-        _LOSES,
+        _PACKET_LOSS,
         W.SUGGESTS,
         hosts.totem_lost_its_token,
         "the token is sent by unicast, which snooping does not affect",
     ),
-    _rule(_LOSES, W.SUGGESTS, hosts.totem_lost_a_link, "kronosnet monitors its links with unicast packets"),
-    _rule(_LOSES, W.FITS, hosts.totem_disagrees, "this suggests packet loss between the nodes"),
-    _rule(_LOSES, W.POINTS, clusters.link_lost_a_node, "kronosnet monitors its links with unicast packets"),
     _rule(
-        _LOSES, W.FITS, clusters.link_is_faulty, "the ring may be losing its token, which is sent by unicast"
+        _PACKET_LOSS, W.SUGGESTS, hosts.totem_lost_a_link, "kronosnet monitors its links with unicast packets"
+    ),
+    _rule(_PACKET_LOSS, W.FITS, hosts.totem_disagrees, "this suggests packet loss between the nodes"),
+    _rule(
+        _PACKET_LOSS, W.POINTS, clusters.link_lost_a_node, "kronosnet monitors its links with unicast packets"
     ),
     _rule(
-        _LOSES, W.FITS, hosts.totem_asks_again, "a faulty cable or a slow host causes occasional packet loss"
+        _PACKET_LOSS,
+        W.FITS,
+        clusters.link_is_faulty,
+        "the ring may be losing its token, which is sent by unicast",
     ),
-    _rule(_LOSES, W.FITS, probes.little_unicast_lost, "a faulty cable may be causing additional loss"),
-    _rule(_LOSES, W.FITS, probes.scattered, "a faulty cable or a full queue drops individual packets"),
+    _rule(
+        _PACKET_LOSS,
+        W.FITS,
+        hosts.totem_asks_again,
+        "a faulty cable or a slow host causes occasional packet loss",
+    ),
+    _rule(_PACKET_LOSS, W.FITS, probes.little_unicast_lost, "a faulty cable may be causing additional loss"),
+    _rule(_PACKET_LOSS, W.FITS, probes.scattered, "a faulty cable or a full queue drops individual packets"),
     _rule(
         "rate-limit",
         W.POINTS,

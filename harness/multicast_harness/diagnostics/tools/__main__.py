@@ -40,20 +40,20 @@ def main(arguments: list[str] | None = None) -> int:
 
 
 def _run(names: list[str]) -> int:
-    asked = names[0] if names else ""
-    if asked in TOOLS:
-        status = import_module(TOOLS[asked]).main(names[1:])
+    tool = names[0] if names else ""
+    if tool in TOOLS:
+        status = import_module(TOOLS[tool]).main(names[1:])
         assert isinstance(status, int)
         return status
     usage = f"usage: TOOL [ARGUMENTS...], where TOOL is {' | '.join(TOOLS)}; run TOOL --help for details"
-    if asked in ("-h", "--help"):
+    if tool in ("-h", "--help"):
         sys.stdout.write(usage + "\n")
         return 0
     from difflib import get_close_matches  # noqa: PLC0415  only needed for an unknown tool name
 
-    close = get_close_matches(asked, TOOLS, n=1)
+    close = get_close_matches(tool, TOOLS, n=1)
     hint = f"; did you mean {close[0]}?" if close else ""
-    problem = f"unknown tool {asked!r}{hint}" if asked else "no tool specified"
+    problem = f"unknown tool {tool!r}{hint}" if tool else "no tool specified"
     sys.stderr.write(f"{problem}\n{usage}\n")
     return _USAGE
 

@@ -42,9 +42,9 @@ MOST_EVENTS = 10_000
 
 _DURATION = re.compile(r"([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)")
 _UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
-_ABOUT = """Monitor IGMP, MLD and multicast traffic on an interface. Report the querier, the members of each
-group, and the groups that are flooded to this host. The command sends no packets and joins no groups.
-It requires packet capture privileges (root or CAP_NET_RAW)."""
+_DESCRIPTION = """Monitor IGMP, MLD and multicast traffic on an interface. Report the querier, the members
+of each group, and the groups that are flooded to this host. The command sends no packets and joins no
+groups. It requires packet capture privileges (root or CAP_NET_RAW)."""
 _EXAMPLES = """\
 examples:
   mcast listen eth0                           listen for 130 s, just over the 125 s query interval
@@ -123,17 +123,17 @@ def _source(options: argparse.Namespace) -> Source:
         return Capture(options.read)
     require_linux("listening on an interface", "capture with tcpdump or Wireshark, then use --read FILE")
     if options.interface is None:
-        raise UsageError(f"specify an interface or --read FILE; {_existing(interfaces())}")
+        raise UsageError(f"specify an interface or --read FILE; {_list_interfaces(interfaces())}")
     every = interfaces()
     for interface in every:
         if interface.name == options.interface:
             return Live(interface, every)
-    close = get_close_matches(options.interface, [one.name for one in every], n=1)
+    close = get_close_matches(options.interface, [candidate.name for candidate in every], n=1)
     hint = f'did you mean "{close[0]}"? ' if close else ""
-    raise UsageError(f'unknown interface "{options.interface}"; {hint}{_existing(every)}')
+    raise UsageError(f'unknown interface "{options.interface}"; {hint}{_list_interfaces(every)}')
 
 
-def _existing(every: tuple[Interface, ...]) -> str:
+def _list_interfaces(every: tuple[Interface, ...]) -> str:
     return f"available interfaces: {', '.join(interface.name for interface in every)}"
 
 
@@ -161,9 +161,9 @@ class Printer:
     def event(self, event: Event) -> None:
         """Write an event unless the output options filter it out."""
         if self._output.wants_json:
-            if self._output.verbose and self._has_room():
+            if self._output.verbose and self._count_event():
                 _write(json.dumps(data.of_event(event)))
-        elif (self._output.verbose or not formatting.is_routine(event)) and self._has_room():
+        elif (self._output.verbose or not formatting.is_routine(event)) and self._count_event():
             _write(formatting.event_line(event))
 
     def finish(self, summary: Summary, where: str) -> None:
@@ -173,14 +173,14 @@ class Printer:
             document = {
                 "where": where,
                 **data.of_summary(summary),
-                "causes": [_as_data(one) for one in causes],
+                "causes": [_as_data(cause) for cause in causes],
             }
             _write(json.dumps(document))
         else:
             gap = ("",) if self._events else ()
-            _write("\n".join((*gap, *formatting.summary_lines(summary, where), *_in_words(causes))))
+            _write("\n".join((*gap, *formatting.summary_lines(summary, where), *_cause_lines(causes))))
 
-    def _has_room(self) -> bool:
+    def _count_event(self) -> bool:
         self._events += 1
         if self._events == MOST_EVENTS + 1:
             message = f"more than {MOST_EVENTS} events; further events appear only in the summary"
@@ -193,17 +193,17 @@ def _as_data(cause: Cause) -> dict[str, object]:
         "cause": cause.key,
         "title": cause.title,
         "score": cause.score,
-        "evidence": [one.text for one in cause.supports],
-        "against": [one.text for one in cause.against],
+        "evidence": [evidence.text for evidence in cause.supports],
+        "against": [evidence.text for evidence in cause.against],
         "remedy": cause.kind.remedy,
     }
 
 
-def _in_words(causes: tuple[Cause, ...]) -> Iterator[str]:
+def _cause_lines(causes: tuple[Cause, ...]) -> Iterator[str]:
     if causes:
         yield "causes that fit, if multicast is lost or flooded:"
     for cause in causes:
-        yield f"    {cause.title}: {'; '.join(one.text for one in cause.supports)}"
+        yield f"    {cause.title}: {'; '.join(evidence.text for evidence in cause.supports)}"
         yield f"        fix: {cause.kind.remedy}"
 
 
@@ -219,7 +219,7 @@ def parser() -> argparse.ArgumentParser:
     """Build the argument parser."""
     parser = _Parser(
         prog="mcast listen",
-        description=_ABOUT,
+        description=_DESCRIPTION,
         epilog=_EXAMPLES,
         formatter_class=argparse.RawDescriptionHelpFormatter,
         allow_abbrev=False,

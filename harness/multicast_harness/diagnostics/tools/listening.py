@@ -31,7 +31,7 @@ from multicast_harness.net.wire.membership import Address
 
 _PROGRESS_EVERY_S = {True: 1.0, False: 10.0}
 """Update intervals on a terminal (True), where the line is rewritten, and elsewhere (False)."""
-_OWN_EVERY_S = 5.0
+_MEMBERSHIP_REFRESH_S = 5.0
 _PCAPNG = b"\x0a\x0d\x0d\x0a"
 
 Tell = Callable[[Event], None]
@@ -80,8 +80,8 @@ class Live:
     def __init__(self, interface: Interface, every: tuple[Interface, ...]) -> None:
         self.name = interface.name
         self._kind, self._running = interface.kind, interface.running
-        self._ports = [one.name for one in every if one.master == interface.index]
-        self._stack = (interface.name, *(one.name for one in above(interface, every)))
+        self._ports = [port.name for port in every if port.master == interface.index]
+        self._stack = (interface.name, *(upper.name for upper in above(interface, every)))
         if not interface.up:
             raise HostError(
                 f"cannot listen on {self.name}: the interface is down", f"ip link set {self.name} up"
@@ -104,9 +104,9 @@ class Live:
         lost = tuple(
             Lacking(
                 count=count,
-                what=f"dropped by the capture socket because {what} arrived faster than they could be read",
+                what=f"dropped by the capture socket because {kind} arrived faster than they could be read",
             )
-            for count, what in (
+            for count, kind in (
                 (session.ear.lost_messages, "control messages"),
                 (session.ear.lost_data, "data packets"),
             )
@@ -118,7 +118,7 @@ class Live:
         try:
             return Ear(self.name, all_groups=self._kind != "bridge")
         except PermissionError as error:
-            raise HostError(f"capturing on {self.name} is not permitted", _cure()) from error
+            raise HostError(f"capturing on {self.name} is not permitted", _privileges_hint()) from error
         except OSError as error:
             if error.errno == errno.EAFNOSUPPORT:
                 raise HostError(
@@ -149,26 +149,26 @@ class _Session:
         self.ear = ear
         self.notes: list[str] = []
         self.listened_s = 0.0
-        self._listener, self._request, self._tell, self._live = listener, request, tell, live
+        self._listener, self._request, self._on_event, self._live = listener, request, tell, live
         self._loop = Loop()
         self._began_s = self._loop.now()
-        self._alarm = Alarm(self._loop, lambda _due_s: self._take(self._listener.tick(self._now())))
+        self._alarm = Alarm(self._loop, lambda _due_s: self._emit(self._listener.tick(self._now())))
         self._line = ProgressLine(on=request.progress)
 
     def run(self) -> bool:
         """Listen until done, and return whether the session was interrupted."""
         for sock in (self.ear.messages, self.ear.data):
             self._loop.watch(sock.fileno(), lambda sock=sock: self._read(sock))  # type: ignore[misc]
-        self._again(_OWN_EVERY_S, lambda: self._listener.set_own(self._live.own()))
-        self._again(self._line.every_s, self._show)
+        self._repeat(_MEMBERSHIP_REFRESH_S, lambda: self._listener.set_own(self._live.own()))
+        self._repeat(self._line.every_s, self._show)
         self._alarm.set(self._due())
         interrupted = False
         try:
-            self._loop.wait_until(self._is_enough, self._began_s + self._request.for_s)
+            self._loop.wait_until(self._count_reached, self._began_s + self._request.for_s)
         except KeyboardInterrupt:
             interrupted = True
         self.listened_s = min(self._now(), self._request.for_s) if not interrupted else self._now()
-        self._take(self._listener.tick(self.listened_s))
+        self._emit(self._listener.tick(self.listened_s))
         self._line.clear()
         self.ear.count_lost()
         return interrupted
@@ -181,10 +181,10 @@ class _Session:
     def _now(self) -> float:
         return self._loop.now() - self._began_s
 
-    def _is_enough(self) -> bool:
+    def _count_reached(self) -> bool:
         return self._request.count is not None and self._listener.general_queries >= self._request.count
 
-    def _again(self, every_s: float, do: Callable[[], None]) -> None:
+    def _repeat(self, every_s: float, do: Callable[[], None]) -> None:
         def ring() -> None:
             do()
             self._loop.call_at(self._loop.now() + every_s, ring)
@@ -193,10 +193,10 @@ class _Session:
 
     def _read(self, sock: socket.socket) -> None:
         try:
-            for heard in self.ear.heard(sock):
-                at_s = min(max(heard.at_s - self._began_s, 0.0), self._now())
-                self._take(self._listener.hear(heard.frame, at_s, here=heard.here))
-                if self._is_enough():
+            for received in self.ear.heard(sock):
+                at_s = min(max(received.at_s - self._began_s, 0.0), self._now())
+                self._emit(self._listener.hear(received.frame, at_s, here=received.here))
+                if self._count_reached():
                     break
         except OSError as error:
             note = f"{self._live.name} failed at {formatting.moment(self._now())}: {error.strerror}"
@@ -208,11 +208,11 @@ class _Session:
         due_s = self._listener.next_deadline()
         return None if due_s is None else self._began_s + due_s
 
-    def _take(self, events: list[Event]) -> None:
+    def _emit(self, events: list[Event]) -> None:
         if events:
             self._line.clear()
         for event in events:
-            self._tell(event)
+            self._on_event(event)
 
     def _show(self) -> None:
         self._line.show(formatting.progress(self._listener, self._now(), self._request.for_s - self._now()))
@@ -242,7 +242,7 @@ class ProgressLine:
             self._drawn = False
 
 
-def _cure() -> str:
+def _privileges_hint() -> str:
     python = Path(sys.executable).resolve()
     return (
         "run as root, or grant CAP_NET_RAW to this Python interpreter with `setcap cap_net_raw+ep "
@@ -285,7 +285,7 @@ class Capture:
         began_s = None
         try:
             with self._path.open("rb") as file:
-                self._refuse_pcapng(file)
+                self._reject_pcapng(file)
                 for captured in pcap.read(file):
                     if began_s is None:
                         began_s = captured.time_s
@@ -298,7 +298,7 @@ class Capture:
                 raise BadCaptureError(f"{self.name}: {error}; {hint}") from error
             notes.append(f"{error}; the rest of the capture could not be read")
 
-    def _refuse_pcapng(self, file: BinaryIO) -> None:
+    def _reject_pcapng(self, file: BinaryIO) -> None:
         if file.read(len(_PCAPNG)) == _PCAPNG:
             old, new = shlex.quote(str(self._path)), shlex.quote(str(self._converted_path()))
             raise BadCaptureError(

@@ -11,7 +11,7 @@ from multicast_harness.net.protocols.probes.mcfirst import McFirst, McFirstConfi
 from multicast_harness.net.protocols.probes.program import Answered, Event
 from multicast_harness.net.wire.membership import Address
 
-_MOST_SENDERS = 256
+_MAX_SENDERS = 256
 
 
 def main(words: Sequence[str] | None = None) -> int:
@@ -19,25 +19,25 @@ def main(words: Sequence[str] | None = None) -> int:
     return begin(MCFIRST, words, _listen)
 
 
-def _listen(asked: Arguments) -> int:
-    assert asked.port is not None, "argument parsing guarantees that a port is set"
+def _listen(args: Arguments) -> int:
+    assert args.port is not None, "argument parsing guarantees that a port is set"
     source: Address | None = None
-    if len(asked.names) == 1:
-        joined = group(asked.names[0], asked.version)
+    if len(args.names) == 1:
+        joined = group(args.names[0], args.version)
     else:
-        host, joined = host_and_group(asked.names, asked.version)
+        host, joined = host_and_group(args.names, args.version)
         source = host.address
     config = McFirstConfig(
         group=joined,
-        port=asked.port,
+        port=args.port,
         source=source,
-        count=asked.count,
-        time_s=asked.time_s,
-        rates_only=asked.rates_only,
+        count=args.count,
+        time_s=args.time_s,
+        rates_only=args.rates_only,
     )
-    output = _Heard(asked.json)
+    output = _ReceiverOutput(args.json)
     joins = "Failed to join multicast group" if source is None else "Failed to join multicast channel"
-    status = output.run(McFirst(config), asked.via, "bind [multicast]", joins)
+    status = output.run(McFirst(config), args.via, "bind [multicast]", joins)
     output.tell(
         {
             "tool": "mcfirst",
@@ -51,7 +51,7 @@ def _listen(asked: Arguments) -> int:
     return status
 
 
-class _Heard(Output):
+class _ReceiverOutput(Output):
     """Counts received datagrams by sender, and records the first and last arrival times."""
 
     def __init__(self, as_json: bool) -> None:
@@ -59,7 +59,7 @@ class _Heard(Output):
         self._start_s: float | None = None
         self._first_s: float | None = None
         self._last_s: float | None = None
-        self._of: dict[Address, list[int]] = {}
+        self._by_sender: dict[Address, list[int]] = {}
         self._received = 0
         self._bytes = 0
 
@@ -74,8 +74,8 @@ class _Heard(Output):
                 self._first_s = self._last_s
             self._received += 1
             self._bytes += effect.size
-            if effect.peer in self._of or len(self._of) < _MOST_SENDERS:
-                counts = self._of.setdefault(effect.peer, [0, 0])
+            if effect.peer in self._by_sender or len(self._by_sender) < _MAX_SENDERS:
+                counts = self._by_sender.setdefault(effect.peer, [0, 0])
                 counts[0] += 1
                 counts[1] += effect.size
 
@@ -91,6 +91,6 @@ class _Heard(Output):
             "last_after_s": None if self._last_s is None else round(self._last_s, 6),
             "senders": [
                 {"address": str(sender), "received": received, "bytes": size}
-                for sender, (received, size) in self._of.items()
+                for sender, (received, size) in self._by_sender.items()
             ],
         }

@@ -31,7 +31,7 @@ from multicast_harness.net.sockets._platform import require_linux_for_tool
 from multicast_harness.net.sockets.groups import Via
 from multicast_harness.net.sockets.local_addresses import own_addresses
 
-_USAGE, _BROKE = 1, 2
+_USAGE, _RECEIVE_FAILED = 1, 2
 _SUMMARY_ONLY = 2
 """At this quiet level, nothing is printed beyond the original's output."""
 
@@ -39,23 +39,23 @@ _SUMMARY_ONLY = 2
 def main(words: Sequence[str] | None = None) -> int:
     """Run omping and return its exit status. ``words`` defaults to the process's arguments."""
     try:
-        asked = arguments(sys.argv[1:] if words is None else words)
-        if asked.shows_version:
+        args = arguments(sys.argv[1:] if words is None else words)
+        if args.shows_version:
             name, version = SERVER_INFO.decode().split()
             write(f"{name} version {version} (implemented by mcast {multicast_harness.__version__})")
             return 0
         require_linux_for_tool("omping")
-        config, via = configuration(asked, own_addresses(), os.getpid())
+        config, via = configuration(args, own_addresses(), os.getpid())
     except UsageError as error:
         for line in str(error).splitlines():
             write(f"omping: {line}", error=True)
         if error.usage:
             write(parser().format_usage().rstrip(), error=True)
         return _USAGE
-    return _run(asked, config, via)
+    return _run(args, config, via)
 
 
-def _run(asked: Arguments, config: OmpingConfig, via: Via) -> int:
+def _run(args: Arguments, config: OmpingConfig, via: Via) -> int:
     gc.enable()  # `mcast` disables it for short commands
     result = Result(config)
     opened = False
@@ -63,10 +63,10 @@ def _run(asked: Arguments, config: OmpingConfig, via: Via) -> int:
     def take(effect: Event, at_s: float) -> None:
         result.take(effect, at_s)
         if isinstance(effect, Say):
-            write(effect.text, error=effect.error or asked.json)
-        elif isinstance(effect, Figures) and result.is_whole and asked.quiet < _SUMMARY_ONLY:
+            write(effect.text, error=effect.error or args.json)
+        elif isinstance(effect, Figures) and result.is_whole and args.quiet < _SUMMARY_ONLY:
             for line in ("", *result.conclusion()):
-                write(line, error=asked.json)
+                write(line, error=args.json)
 
     def note_opened() -> None:
         nonlocal opened
@@ -82,8 +82,8 @@ def _run(asked: Arguments, config: OmpingConfig, via: Via) -> int:
             write(f"omping: Can't create/bind unicast socket: {error.strerror}", error=True)
             return _USAGE
         write(f"omping: Cannot receive message or join group: {error.strerror}", error=True)
-        return _BROKE
-    if asked.json:
+        return _RECEIVE_FAILED
+    if args.json:
         write(json.dumps(result.as_json(status)))
     return status
 

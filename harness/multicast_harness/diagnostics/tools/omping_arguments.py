@@ -52,8 +52,8 @@ exit codes:
   1  usage error, or a socket could not be opened
   2  an error occurred while receiving
 """
-_LEAST_BUFFER_BYTES = 2048
-_MOST_S = (2**31 - 1) / 1000
+_MIN_BUFFER_BYTES = 2048
+_MAX_S = (2**31 - 1) / 1000
 _COUNT_LIMIT = float(2**64 - 1)
 _CHOICES = TypeVar("_CHOICES", bound=Enum)
 
@@ -219,24 +219,24 @@ def parser() -> argparse.ArgumentParser:
 
 def arguments(words: Sequence[str]) -> Arguments:
     """Parse a command line. Raises UsageError with all errors. Exits for ``--help``, as argparse does."""
-    found = parser().parse_intermixed_args(_joined(words))
-    mistakes = list[str]()
-    read = _Values(found, mistakes)
+    found = parser().parse_intermixed_args(_join_negative_wait(words))
+    errors = list[str]()
+    read = _OptionParser(found, errors)
     period_s = read.seconds("period", "-i", DEFAULT_PERIOD_S)
     hops = read.whole("hops", "-t", 1, 255) or DEFAULT_HOPS
     if not found.force and period_s < DEFAULT_PERIOD_S:
-        mistakes.append(f"-i {found.period}: an interval below 1 s requires -F")
+        errors.append(f"-i {found.period}: an interval below 1 s requires -F")
     elif found.force == 1 and period_s == 0:
-        mistakes.append(f"-i {found.period}: an interval below 1 ms requires -FF")
+        errors.append(f"-i {found.period}: an interval below 1 ms requires -FF")
     if not found.force and hops < DEFAULT_HOPS:
-        mistakes.append(f"-t {hops}: a TTL below {DEFAULT_HOPS} requires -F")
+        errors.append(f"-t {hops}: a TTL below {DEFAULT_HOPS} requires -F")
     mode = read.choice("mode", "-M", TransportMethod, TransportMethod.ASM)
     if found.v4 and found.v6:
-        mistakes.append("-4 and -6 are mutually exclusive")
+        errors.append("-4 and -6 are mutually exclusive")
     if mode is TransportMethod.IPBC and found.v6:
-        mistakes.append("-M ipbc cannot be used with -6, because IPv6 has no broadcast")
+        errors.append("-M ipbc cannot be used with -6, because IPv6 has no broadcast")
     if not found.hosts and found.versions != 1:
-        mistakes.append("no address specified; at least the address of this host is required")
+        errors.append("no address specified; at least the address of this host is required")
     role = read.choice("role", "-O", OmpingRole, OmpingRole.NORMAL)
     made = Arguments(
         hosts=tuple(found.hosts),
@@ -260,12 +260,12 @@ def arguments(words: Sequence[str]) -> Arguments:
         json=found.json,
         shows_version=found.versions == 1,
     )
-    if mistakes:
-        raise UsageError(mistakes)
+    if errors:
+        raise UsageError(errors)
     return made
 
 
-def _joined(words: Sequence[str]) -> list[str]:
+def _join_negative_wait(words: Sequence[str]) -> list[str]:
     """Join ``-w`` with a negative value, which argparse would take for an option because -4 and -6 exist."""
     joined = list[str]()
     for word in words:
@@ -276,12 +276,12 @@ def _joined(words: Sequence[str]) -> list[str]:
     return joined
 
 
-class _Values:
+class _OptionParser:
     """Parses option values and collects the errors."""
 
     def __init__(self, found: argparse.Namespace, mistakes: list[str]) -> None:
         self._found = found
-        self._mistakes = mistakes
+        self._errors = mistakes
 
     def _number(self, name: str, option: str, fits: Callable[[float], bool], wanted: str) -> float | None:
         text = getattr(self._found, name)
@@ -293,12 +293,12 @@ class _Values:
             number = math.nan
         if not math.isnan(number) and fits(number):
             return number
-        self._mistakes.append(f"{option} {text}: expected {wanted}")
+        self._errors.append(f"{option} {text}: expected {wanted}")
         return None
 
     def seconds(self, name: str, option: str, default: float) -> float:
         """Parse a number of seconds, truncated to milliseconds."""
-        number = self._number(name, option, lambda value: 0 <= value <= _MOST_S, "a number of seconds")
+        number = self._number(name, option, lambda value: 0 <= value <= _MAX_S, "a number of seconds")
         return default if number is None else math.floor(number * 1000) / 1000
 
     def wait(self) -> float | None:
@@ -324,7 +324,7 @@ class _Values:
 
     def buffer(self, name: str, option: str) -> int:
         """Parse a buffer size. Return 0 if none was given."""
-        return self.whole(name, option, _LEAST_BUFFER_BYTES, 2**31 - 1) or 0
+        return self.whole(name, option, _MIN_BUFFER_BYTES, 2**31 - 1) or 0
 
     def choice(self, name: str, option: str, choices: type[_CHOICES], default: _CHOICES) -> _CHOICES:
         """Parse one of an enum's values. The ``versions`` role cannot be selected this way."""
@@ -334,7 +334,7 @@ class _Values:
             return default if text is None else words[text]
         close = get_close_matches(text, words, n=1)
         hint = f"; did you mean {close[0]}?" if close else ""
-        self._mistakes.append(f"{option} {text}: expected one of {', '.join(words)}{hint}")
+        self._errors.append(f"{option} {text}: expected one of {', '.join(words)}{hint}")
         return default
 
 
@@ -346,17 +346,19 @@ def configuration(asked: Arguments, own: Sequence[OwnAddress], pid: int) -> tupl
 
     Raises UsageError if a name is unknown, the addresses are incompatible, or no address is local.
     """
-    found = [(name, _looked_up(name, asked.version)) for name in asked.hosts]
+    found = [(name, _resolve(name, asked.version)) for name in asked.hosts]
     version = asked.version or _version(asked.group, found, own)
     peers = dict[Address, Peer]()
     for name, addresses in found:
-        address = next((one for one in addresses if one.version == version), None)
+        address = next((address for address in addresses if address.version == version), None)
         if address is None:
             raise UsageError([f"{name} has no IPv{version} address"], usage=False)
         if address.is_loopback:
             raise UsageError([f"{name} is a loopback address, which cannot be tested"], usage=False)
         peers.setdefault(address, Peer(name=name, address=address))
-    local = next((one for address in peers for one in own if one.address == address), None)
+    local = next(
+        (own_address for address in peers for own_address in own if own_address.address == address), None
+    )
     if local is None:
         raise UsageError(["none of the specified addresses belongs to this host"], usage=False)
     others = tuple(peer for peer in peers.values() if peer.address != local.address)
@@ -384,7 +386,7 @@ def configuration(asked: Arguments, own: Sequence[OwnAddress], pid: int) -> tupl
     return config, Via(index=local.index, address=local.address)
 
 
-def _looked_up(name: str, version: int) -> tuple[Address, ...]:
+def _resolve(name: str, version: int) -> tuple[Address, ...]:
     family = {4: socket.AF_INET, 6: socket.AF_INET6}.get(version, socket.AF_UNSPEC)
     try:
         found = socket.getaddrinfo(name, None, family, socket.SOCK_DGRAM)
@@ -405,22 +407,24 @@ def _version(
     common = [
         version
         for version in (6, 4)
-        if all(any(one.version == version for one in addresses) for _, addresses in found)
+        if all(any(address.version == version for address in addresses) for _, addresses in found)
     ]
-    here = {one.address for one in own}
+    here = {own_address.address for own_address in own}
     reachable = [
         version
         for version in common
-        if any(one in here for _, addresses in found for one in addresses if one.version == version)
+        if any(
+            address in here for _, addresses in found for address in addresses if address.version == version
+        )
     ]
     if not common:
         raise UsageError(["the addresses must be either all IPv4 or all IPv6"], usage=False)
     return (reachable or common)[0]
 
 
-def _group(asked: Arguments, version: int, local: OwnAddress) -> Address | None:
-    group = None if asked.group is None else _read_address(asked.group)
-    if asked.mode is TransportMethod.IPBC:
+def _group(args: Arguments, version: int, local: OwnAddress) -> Address | None:
+    group = None if args.group is None else _read_address(args.group)
+    if args.mode is TransportMethod.IPBC:
         if local.broadcast is None:
             raise UsageError(
                 [f"the interface with address {local.address} has no broadcast address"], usage=False

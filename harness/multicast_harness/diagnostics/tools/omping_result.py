@@ -26,7 +26,7 @@ class Result:
         self._config = config
         self._figures = dict[tuple[Address, Cast], Figures]()
         self._tallies = dict[tuple[Address, Cast], Tally]()
-        self._asked = dict[Address, tuple[int, float]]()
+        self._last_query = dict[Address, tuple[int, float]]()
         self._began_s: float | None = None
         self._ended_s = 0.0
 
@@ -35,7 +35,7 @@ class Result:
         if self._began_s is None:
             self._began_s = at_s
         if isinstance(effect, Asked):
-            self._asked[effect.peer] = (effect.sequence, at_s)
+            self._last_query[effect.peer] = (effect.sequence, at_s)
         elif isinstance(effect, Answered):
             tally = self._tallies.get((effect.peer, effect.cast))
             if tally is None:
@@ -68,7 +68,7 @@ class Result:
     def _fact(self, peer: Peer, figures: Figures) -> ProbeFigures:
         config = self._config
         tally = self._tallies.get((figures.peer, figures.cast), Tally())
-        sequence, asked_s = self._asked.get(peer.address, (0, 0.0))
+        sequence, asked_s = self._last_query.get(peer.address, (0, 0.0))
         is_in_flight = sequence > (tally.last or 0) and self._ended_s - asked_s < _IN_FLIGHT_S
         return ProbeFigures(
             where=str(config.local),
@@ -105,13 +105,13 @@ class Result:
             "period_s": config.period_s,
             "ran_s": round(self._ended_s - (self._began_s or 0.0), 3) if self._figures else None,
             "peers": [
-                {"name": peer.name, "address": str(peer.address)} | self._casts(peer.address)
+                {"name": peer.name, "address": str(peer.address)} | self._peer_statistics(peer.address)
                 for peer in config.peers
             ],
             "conclusion": list(self.conclusion()),
         }
 
-    def _casts(self, peer: Address) -> dict[str, Any]:
+    def _peer_statistics(self, peer: Address) -> dict[str, Any]:
         """Return a peer's unicast and multicast statistics.
 
         The peer counts as having responded if at least one unicast reply was received.

@@ -55,7 +55,7 @@ def until_ended(drivers: Sequence[Driver], loop: Loop) -> None:
 @contextmanager
 def _signals(loop: Loop, drivers: Sequence[Driver]) -> Iterator[None]:
     """Deliver signals through the event loop, so that a program is never re-entered during another call."""
-    waker, awoken = socket.socketpair()
+    wakeup_writer, wakeup_reader = socket.socketpair()
     interrupts = 0
 
     def note(number: int, frame: object) -> None:
@@ -68,23 +68,23 @@ def _signals(loop: Loop, drivers: Sequence[Driver]) -> Iterator[None]:
                 os.kill(os.getpid(), number)
 
     def obey() -> None:
-        for number in awoken.recv(64):
+        for number in wakeup_reader.recv(64):
             for driver in drivers:
                 if number in _INTERRUPTS:
                     driver.interrupt()
                 elif number == signal.SIGUSR1:
                     driver.report()
 
-    with waker, awoken:
-        waker.setblocking(False)
+    with wakeup_writer, wakeup_reader:
+        wakeup_writer.setblocking(False)
         before = [(number, signal.signal(number, note)) for number in (*_INTERRUPTS, signal.SIGUSR1)]
-        woken_before = signal.set_wakeup_fd(waker.fileno(), warn_on_full_buffer=False)
-        loop.watch(awoken.fileno(), obey)
+        previous_wakeup_fd = signal.set_wakeup_fd(wakeup_writer.fileno(), warn_on_full_buffer=False)
+        loop.watch(wakeup_reader.fileno(), obey)
         try:
             yield
         finally:
-            loop.unwatch(awoken.fileno())
-            signal.set_wakeup_fd(woken_before)
+            loop.unwatch(wakeup_reader.fileno())
+            signal.set_wakeup_fd(previous_wakeup_fd)
             for number, handler in before:
                 signal.signal(number, handler)
 

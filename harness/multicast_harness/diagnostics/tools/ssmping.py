@@ -37,16 +37,16 @@ def main_asmping(words: Sequence[str] | None = None) -> int:
     return begin(ASMPING, words, _asmping)
 
 
-def _ssmping(asked: Arguments) -> int:
-    host = unicast(asked.names[0], asked.version)
-    return _ping(asked, host, None)
+def _ssmping(args: Arguments) -> int:
+    host = unicast(args.names[0], args.version)
+    return _ping(args, host, None)
 
 
-def _asmping(asked: Arguments) -> int:
-    return _ping(asked, *host_and_group(asked.names, asked.version))
+def _asmping(args: Arguments) -> int:
+    return _ping(args, *host_and_group(args.names, args.version))
 
 
-def _ping(asked: Arguments, host: HostAddress, group: Address | None) -> int:
+def _ping(args: Arguments, host: HostAddress, group: Address | None) -> int:
     try:
         local = own_address(host, DEFAULT_PORT)
     except OSError as error:
@@ -56,14 +56,14 @@ def _ping(asked: Arguments, host: HostAddress, group: Address | None) -> int:
         local=local,
         pid=os.getpid() & _PID_BITS,
         group=group,
-        count=asked.count,
-        wants_version=asked.wants_version,
-        size=asked.size,
+        count=args.count,
+        wants_version=args.wants_version,
+        size=args.size,
     )
     client = SsmpingClient(config)
     joins = "Failed to join multicast channel" if group is None else "Failed to join multicast group"
-    output = Output(asked.json)
-    status = output.run(client, asked.via if asked.via.index else Via(index=host.index), "bind", joins)
+    output = Output(args.json)
+    status = output.run(client, args.via if args.via.index else Via(index=host.index), "bind", joins)
     output.tell(
         {
             "tool": config.name,

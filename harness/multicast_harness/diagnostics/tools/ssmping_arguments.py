@@ -21,7 +21,7 @@ from multicast_harness.net.wire.ssmping import MOST_SIZE, SERVER_VERSION
 
 STATUS_OF_MISTAKES = 1
 _FAMILIES = {None: socket.AF_UNSPEC, 4: socket.AF_INET, 6: socket.AF_INET6}
-_MOST_PORT = 65535
+_MAX_PORT = 65535
 
 
 class CommandError(Exception):
@@ -72,7 +72,7 @@ class Form:
 _JSON = "[ --json ]"
 _PING_OPTIONS = "[ -46v ] [ -I interface ] [ -c count ] [ -s size ]"
 _FIRST_OPTIONS = "[ -46vr ] [ -I interface ] [ -c count ] [ -t time ]"
-_OTHER_SIDE = "The destination must be running ssmpingd (either the original or mcast ssmpingd)."
+_SERVER_NOTE = "The destination must be running ssmpingd (either the original or mcast ssmpingd)."
 _PING_CODES = (
     "exit codes:\n"
     "  0  a multicast reply was received\n"
@@ -98,7 +98,7 @@ SSMPING = Form(
     usages=(f"{_PING_OPTIONS} {_JSON} destination",),
     names=(1,),
     about="Ping a host once per second. The host replies by unicast and by source-specific multicast.\n"
-    f"{_OTHER_SIDE}",
+    f"{_SERVER_NOTE}",
     examples="examples:\n"
     "  ssmping 10.0.0.1                          run until Ctrl-C\n"
     "  ssmping -c 10 --json node1\n"
@@ -111,7 +111,7 @@ ASMPING = Form(
     usages=(f"{_PING_OPTIONS} {_JSON} group destination", f"{_PING_OPTIONS} {_JSON} destination group"),
     names=(2,),
     about=f"Ping a host once per second. The host replies by unicast and by any-source multicast.\n"
-    f"{_OTHER_SIDE}\n"
+    f"{_SERVER_NOTE}\n"
     "The last octet of the group is replaced with 234 (for IPv6, the last 32 bits with 4321:1234).",
     examples="examples:\n"
     "  asmping 224.0.2.1 10.0.0.1                run until Ctrl-C\n"
@@ -195,21 +195,21 @@ def arguments(form: Form, words: Sequence[str]) -> Arguments:
     except CommandError as error:
         raise CommandError(str(error), usage=usage(form)) from None
     known = ["--json", "--help", *(f"-{letter}" for letter in form.options)]
-    mistakes = [_unknown(word, known) for word in unknown]
+    errors = [_unknown(word, known) for word in unknown]
     names = list[str](found.names)
     if len(names) not in form.names and not unknown:
         wanted = " or ".join(map(str, form.names))
-        mistakes.append(f"expected {wanted} {'argument' if wanted == '1' else 'arguments'}, got {len(names)}")
+        errors.append(f"expected {wanted} {'argument' if wanted == '1' else 'arguments'}, got {len(names)}")
     given = vars(found)
-    count = _positive(given.get("c"), "Count must be positive", mistakes)
-    size = _positive(given.get("s"), "Invalid size", mistakes, most=MOST_SIZE)
-    time_s = _positive(given.get("t"), "Invalid time to run", mistakes)
+    count = _positive(given.get("c"), "Count must be positive", errors)
+    size = _positive(given.get("s"), "Invalid size", errors, most=MOST_SIZE)
+    time_s = _positive(given.get("t"), "Invalid time to run", errors)
     port = None
     if form is MCFIRST and len(names) in form.names:
-        port = _port(names.pop(), mistakes)
-    index = _index(given.get("I"), mistakes)
-    if mistakes:
-        raise CommandError(*mistakes, usage=usage(form))
+        port = _port(names.pop(), errors)
+    index = _index(given.get("I"), errors)
+    if errors:
+        raise CommandError(*errors, usage=usage(form))
     return Arguments(
         names=tuple(names),
         version=6 if given.get("6") else 4 if given.get("4") else None,
@@ -229,29 +229,27 @@ def _unknown(word: str, known: Sequence[str]) -> str:
     return f"unknown option {word}{f'; did you mean {close[0]}?' if close else ''}"
 
 
-def _positive(text: str | None, mistake: str, mistakes: list[str], most: int | None = None) -> int | None:
+def _positive(text: str | None, message: str, errors: list[str], most: int | None = None) -> int | None:
     if text is None:
         return None
     if not text.isascii() or not text.isdigit() or int(text) == 0 or (most is not None and int(text) > most):
-        mistakes.append(f"{mistake}: {text}" if most is None else f"{mistake}: {text} (1 to {most})")
+        errors.append(f"{message}: {text}" if most is None else f"{message}: {text} (1 to {most})")
         return None
     return int(text)
 
 
-def _port(text: str, mistakes: list[str]) -> int | None:
+def _port(text: str, errors: list[str]) -> int | None:
     try:
         port = int(text) if text.isdigit() else socket.getservbyname(text, "udp")
     except OSError:
         port = 0
-    if not 0 < port <= _MOST_PORT:
-        mistakes.append(
-            f"invalid port {text}: expected a number from 1 to {_MOST_PORT} or a UDP service name"
-        )
+    if not 0 < port <= _MAX_PORT:
+        errors.append(f"invalid port {text}: expected a number from 1 to {_MAX_PORT} or a UDP service name")
         return None
     return port
 
 
-def _index(name: str | None, mistakes: list[str]) -> int:
+def _index(name: str | None, errors: list[str]) -> int:
     if name is None:
         return 0
     try:
@@ -259,7 +257,7 @@ def _index(name: str | None, mistakes: list[str]) -> int:
     except OSError:
         have = [interface for _, interface in socket.if_nameindex()]
         close = get_close_matches(name, have, n=1) or have
-        mistakes.append(f"Unknown interface {name}; available interfaces include {', '.join(close)}")
+        errors.append(f"Unknown interface {name}; available interfaces include {', '.join(close)}")
         return 0
 
 
@@ -286,17 +284,17 @@ def host_and_group(names: Sequence[str], version: int | None) -> tuple[HostAddre
     """Resolve a host and a group of the same IP version, given in either order. Raises CommandError."""
     first, second = names
     problem: CommandError | None = None
-    for one in _lookup(first, version):
+    for candidate in _lookup(first, version):
         try:
-            other = next(_lookup(second, one.address.version))
+            other = next(_lookup(second, candidate.address.version))
         except CommandError as error:
             problem = error
             continue
-        if one.address.is_multicast == other.address.is_multicast:
-            kind = "multicast" if one.address.is_multicast else "unicast"
+        if candidate.address.is_multicast == other.address.is_multicast:
+            kind = "multicast" if candidate.address.is_multicast else "unicast"
             both = f"Both addresses cannot be {kind} addresses"
             raise CommandError(both, f"Failed to create socket for {first} {second}")
-        return (other, one.address) if one.address.is_multicast else (one, other.address)
+        return (other, candidate.address) if candidate.address.is_multicast else (candidate, other.address)
     assert problem is not None, "a successful lookup returns at least one address"
     raise problem
 

@@ -35,9 +35,9 @@ def begin(form: Form, words: Sequence[str] | None, do: Callable[[Arguments], int
     """
     gc.enable()  # `mcast` disables it for short commands
     try:
-        asked = arguments(form, sys.argv[1:] if words is None else words)
+        args = arguments(form, sys.argv[1:] if words is None else words)
         require_linux_for_tool(form.tool)
-        return do(asked)
+        return do(args)
     except CommandError as error:
         for line in str(error).splitlines():
             write(f"{form.tool}: {line}" if error.usage else line, error=True)

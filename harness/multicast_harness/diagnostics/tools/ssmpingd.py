@@ -20,8 +20,8 @@ def main(words: Sequence[str] | None = None) -> int:
     return begin(SSMPINGD, words, _serve)
 
 
-def _serve(asked: Arguments) -> int:
-    output, loop = Output(asked.json), Loop()
+def _serve(args: Arguments) -> int:
+    output, loop = Output(args.json), Loop()
     servers = {version: SsmpingServer(SsmpingServerConfig(version=version)) for version in _VERSIONS}
     drivers = list[Driver]()
     refused: OSError | None = None

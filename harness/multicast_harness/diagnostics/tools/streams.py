@@ -10,7 +10,7 @@ from typing import TextIO
 from multicast_harness._terminal import escape_controls
 from multicast_harness.errors import HostError
 
-_CURE = "free up disk space, or redirect the output to another location"
+_HINT = "free up disk space, or redirect the output to another location"
 
 
 class _Stream(io.TextIOWrapper):
@@ -33,20 +33,20 @@ class _Stream(io.TextIOWrapper):
         null = os.open(os.devnull, os.O_WRONLY)
         os.dup2(null, self.fileno())
         os.close(null)
-        self._tell(error)
+        self._report_error(error)
 
-    def _tell(self, error: OSError) -> None:
+    def _report_error(self, error: OSError) -> None:
         """Ignore the error, because progress output is not part of the result."""
 
 
-class _Result(_Stream):
+class _Stdout(_Stream):
     """Standard output. Raises BrokenPipeError if the reader has gone, and HostError for other errors."""
 
-    def _tell(self, error: OSError) -> None:
+    def _report_error(self, error: OSError) -> None:
         if isinstance(error, BrokenPipeError):
             # Drop the errno, or click would handle the error itself and exit with 1.
             raise BrokenPipeError(str(error)) from error
-        raise HostError(f"cannot write the output: {error.strerror}", _CURE) from error
+        raise HostError(f"cannot write the output: {error.strerror}", _HINT) from error
 
 
 def prepare() -> None:
@@ -57,7 +57,7 @@ def prepare() -> None:
             # standard stream.
             null = os.open(os.devnull, os.O_RDWR)
             setattr(sys, name, os.fdopen(null, "w" if number else "r", encoding="utf-8", closefd=False))
-    for name, kind in (("stdout", _Result), ("stderr", _Stream)):
+    for name, kind in (("stdout", _Stdout), ("stderr", _Stream)):
         stream = _wrapped(getattr(sys, name), kind)
         setattr(sys, name, stream)
         setattr(sys, f"__{name}__", stream)  # Python restores these at exit

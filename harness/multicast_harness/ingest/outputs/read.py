@@ -94,9 +94,9 @@ These are Junos's routing engine and edit level markers, legends, the live outpu
 first line of the default corosync.conf.
 """
 _SWITCH_OUTPUT = ("show ", "display ", "mctl ", "ovs-appctl ", "/interface ")
-_MOST_TRIES = 50
+_MAX_JSON_ATTEMPTS = 50
 """The number of failed attempts to parse JSON after which no more are made."""
-_LONGEST = 4000
+_MAX_LINE_LENGTH = 4000
 """The maximum line length of any known format other than JSON."""
 
 
@@ -148,7 +148,7 @@ class _Part:
 
 def read(text: str, source: str = "") -> Reading:
     """Parse a text. ``source`` is the name used in line references, typically a file name."""
-    lines = _with_names(_outdented(lines_of(text)))
+    lines = _with_names(_dedent(lines_of(text)))
     sections: list[Section] = []
     unknown: list[Line] = []
     gaps: list[Gap] = []
@@ -206,13 +206,13 @@ def together(readings: Sequence[Reading]) -> tuple[Reading, ...]:
     name that other outputs list and this output does not.
     """
     runs = [section for reading in readings for section in reading.sections if section.name == "omping"]
-    everybody = tuple(dict.fromkeys(peer for run in runs for peer in _peers(run)))
-    several = everybody if len(runs) > 1 else ()
+    all_nodes = tuple(dict.fromkeys(peer for run in runs for peer in _peers(run)))
+    several = all_nodes if len(runs) > 1 else ()
     return tuple(
         replace(
             reading,
             sections=tuple(
-                _named(section, everybody, several) if section.name == "omping" else section
+                _named(section, all_nodes, several) if section.name == "omping" else section
                 for section in reading.sections
             ),
         )
@@ -256,7 +256,7 @@ def _parts(lines: Sequence[Line]) -> list[_Part]:
     open_part: _Part | None = None
     of_hosts: dict[str, _Part] = {}
     skip_to = 0
-    tries = _MOST_TRIES
+    tries = _MAX_JSON_ATTEMPTS
     for at, line in enumerate(lines):
         if at < skip_to:
             continue
@@ -268,9 +268,9 @@ def _parts(lines: Sequence[Line]) -> list[_Part]:
                 parts.append(part)
             of_hosts[before["host"]].lines.append(rest)
             continue
-        asked = prompt(line.text)
-        if asked is not None:
-            host, command, open_part = asked.host or host, asked.command, None
+        parsed_prompt = prompt(line.text)
+        if parsed_prompt is not None:
+            host, command, open_part = parsed_prompt.host or host, parsed_prompt.command, None
             continue
         if _NOISE.match(line.text) and _begins(line.text) is None:
             continue
@@ -310,13 +310,13 @@ def _with_names(lines: Sequence[Line]) -> tuple[Line, ...]:
     found = list(lines)
     for at, (line, following) in enumerate(pairwise(lines)):
         if "cat /" in line.text and following.text.isdigit():
-            asked = prompt(line.text)
-            if asked is not None and (match := _ONE_VALUE.match(asked.command)) is not None:
+            parsed_prompt = prompt(line.text)
+            if parsed_prompt is not None and (match := _ONE_VALUE.match(parsed_prompt.command)) is not None:
                 found[at + 1] = replace(following, text=f"{match['path']}:{following.text}")
     return tuple(found)
 
 
-def _outdented(lines: Sequence[Line]) -> tuple[Line, ...]:
+def _dedent(lines: Sequence[Line]) -> tuple[Line, ...]:
     """Remove the common indentation from outputs that were pasted with a margin."""
     found: list[Line] = []
     margin = 0
@@ -329,7 +329,7 @@ def _outdented(lines: Sequence[Line]) -> tuple[Line, ...]:
         if not text:
             inside = False
         elif not margin and not inside:
-            inside = _starts_something(text[indent:])
+            inside = _starts_section(text[indent:])
             margin = indent if inside else 0
         found.append(replace(line, text=text[margin:]) if margin else line)
     return tuple(found)
@@ -337,7 +337,7 @@ def _outdented(lines: Sequence[Line]) -> tuple[Line, ...]:
 
 def _begins(text: str, first: Shape | None = None) -> Shape | None:
     """Return the format that starts at this line, or None. ``first`` is tried before the others."""
-    if not text or len(text) > _LONGEST:
+    if not text or len(text) > _MAX_LINE_LENGTH:
         return None
     if first is not None and first.begins.search(text):
         return first
@@ -355,10 +355,10 @@ def _heading(lines: Sequence[Line], at: int) -> str:
     following = next((line for line in lines[at + 1 : at + 4] if line.text), None)
     if not named or following is None:
         return ""
-    return named if _starts_something(following.text) else ""
+    return named if _starts_section(following.text) else ""
 
 
-def _starts_something(text: str) -> bool:
+def _starts_section(text: str) -> bool:
     """Return whether a line is a prompt, or the first line of a known output or configuration."""
     return (
         _begins(text) is not None
@@ -378,13 +378,13 @@ def _json_end(lines: Sequence[Line], at: int) -> int:
     return at + text.count("\n", 0, end) + 1
 
 
-def _named(section: Section, everybody: Sequence[str], several: Sequence[str]) -> Section:
+def _named(section: Section, all_nodes: Sequence[str], several: Sequence[str]) -> Section:
     peers = _peers(section)
     missing = [name for name in several if name not in peers]
     listed = [name for name in probe_reports.arguments(section.command) if name not in peers]
     # The name above the first of several outputs does not apply to outputs that list it as a peer.
     host = section.host if section.host not in peers else ""
-    if host not in everybody:
+    if host not in all_nodes:
         host = next((names[0] for names in (listed, missing) if len(names) == 1), host)
     facts = tuple(
         replace(fact, where=host) if isinstance(fact, ProbeFigures | PeerSilent) else fact

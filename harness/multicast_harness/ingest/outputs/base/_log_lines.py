@@ -22,7 +22,7 @@ _PROGRAM = re.compile(r"(?:^|\s)(?P<name>[A-Za-z][\w.-]*)(?:\[\d+\]|(?<=kernel))
 _REPEATED = re.compile(r"message repeated (?P<count>\d{1,9}) times: \[ *(?P<message>.*)\]$")
 _DEBUG = re.compile(r"\bdebug +\[[A-Z]{2,6} *\] ")
 _MTU_CHANGE = re.compile(r"pmtud: PMTUD link change for host: \d+ link: \d+ from (\d{1,9}) to (\d{1,9})$")
-_LONGEST = 2000
+_MAX_LENGTH = 2000
 
 
 def _any_of(*patterns: str) -> re.Pattern[str]:
@@ -105,7 +105,7 @@ def repetitions(text: str) -> int:
 
 def is_routine(text: str) -> bool:
     """Return whether a specific rule shows that a log line reports normal operation."""
-    if len(text) > _LONGEST:
+    if len(text) > _MAX_LENGTH:
         return False
     if repeated := _REPEATED.search(text):
         text = text[: repeated.start()] + repeated["message"]

@@ -17,7 +17,7 @@ from multicast_harness.ingest.outputs.base.text import Line
 UNKNOWN_MESSAGE = "no diagnostic rule explains this log message"
 NOT_UNDERSTOOD = "the line was not recognised and may be relevant"
 _ERROR = "the line reports an error"
-_LONGEST = 4000
+_MAX_LENGTH = 4000
 
 _ALARM = re.compile(
     r"\b(?:\w*errors?|errno|warn(?! limit)|warning|fail(?:ed|ures?|s)?|fatal|crit(?:ical)?"
@@ -121,7 +121,7 @@ def symptom(section: str, text: str) -> str:
 
 def is_alarming(text: str) -> bool:
     """Return whether a line reports an error, and is not just an error counter that is zero."""
-    text = text[:_LONGEST]
+    text = text[:_MAX_LENGTH]
     return _ALARM.search(text) is not None and _ALARM.search(_ZERO_COUNTER.sub("", text)) is not None
 
 

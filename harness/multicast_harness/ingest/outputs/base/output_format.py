@@ -76,13 +76,13 @@ def shape(
     another host's output, which gets a separate sheet.
     """
 
-    def one(block: Block, known: bool) -> tuple[Sheet, ...]:
+    def parse(block: Block, known: bool) -> tuple[Sheet, ...]:
         sheets = tuple(Sheet(block=part, verified=known) for part in (_outputs(block) if each else (block,)))
         for sheet in sheets:
             read(sheet)
         return sheets
 
-    return Shape(name=name, begins=re.compile(begins), read=one, verified=verified, holds=holds)
+    return Shape(name=name, begins=re.compile(begins), read=parse, verified=verified, holds=holds)
 
 
 def _outputs(block: Block) -> Iterator[Block]:
@@ -97,9 +97,13 @@ def _outputs(block: Block) -> Iterator[Block]:
 def quick(shapes: Iterable[Shape]) -> Callable[[str], bool]:
     """Return a fast prefilter that accepts every line that starts one of the formats, and few others."""
     known = tuple(shapes)
-    patterns = (re.sub(r"\(\?P<\w+>", "(?:", one.begins.pattern) for one in known if not one.holds)
+    patterns = (
+        re.sub(r"\(\?P<\w+>", "(?:", output_format.begins.pattern)
+        for output_format in known
+        if not output_format.holds
+    )
     at_start = re.compile("|".join(f"(?:{pattern})" for pattern in patterns))
-    words = tuple(word for one in known for word in one.holds)
+    words = tuple(word for output_format in known for word in output_format.holds)
     return lambda text: at_start.match(text) is not None or any(word in text for word in words)
 
 

@@ -22,9 +22,9 @@ _MOVES = re.compile(
     rf"(?P<back>\x08+)|{_CSI}(?P<count>\d{{0,4}})(?P<how>[CDGKP])|[\x1b\x9b]"
     r"|(?P<text>[^\x08\x1b\x9b^]+|.)"
 )
-_WIDEST = 4000
+_MAX_COLUMN = 4000
 """The maximum cursor column. No line of a known format is wider."""
-_LOOKS = str.maketrans(
+_TO_ASCII = str.maketrans(
     {
         **dict.fromkeys("\xa0\u2002\u2003\u2007\u2009\u202f\u3000", " "),
         **dict.fromkeys("\u201c\u201d\u201e", '"'),
@@ -53,7 +53,7 @@ _FENCE = re.compile(
 )
 _FENCE_BEHIND = re.compile(r"(?:```|\[/code\]|\{code\}|\{noformat\}|</(?:pre|code)>)+$", re.IGNORECASE)
 _QUOTED = re.compile(r"^(?: {0,3}>(?![=-]) ?)+")
-_ODD = re.compile(r"[^\t -~]|\^\[\[")
+_SPECIAL_CHARACTER = re.compile(r"[^\t -~]|\^\[\[")
 _MARKED = re.compile(r"^[ \t]*(?:[-`~\[{<(>]|lines \d)|[`\]}>]$", re.IGNORECASE)
 
 
@@ -64,11 +64,11 @@ def rows(text: str) -> list[str]:
     """
     found: list[str] = []
     for row in text.replace("\r\r\n", "\n").replace("\r\n", "\n").split("\n"):
-        found.extend(_returned(row) if "\r" in row else (row,))
-    return _unquoted([_looked(row) for row in found])
+        found.extend(_split_at_carriage_returns(row) if "\r" in row else (row,))
+    return _strip_quote_markers([_clean_line(row) for row in found])
 
 
-def _returned(row: str) -> list[str]:
+def _split_at_carriage_returns(row: str) -> list[str]:
     found: list[str] = []
     for part in row.split("\r"):
         if found and _PAGER.match(found[-1]):
@@ -80,18 +80,18 @@ def _returned(row: str) -> list[str]:
     return found
 
 
-def _looked(row: str) -> str:
-    if _ODD.search(row):
+def _clean_line(row: str) -> str:
+    if _SPECIAL_CHARACTER.search(row):
         row = _HARMLESS.sub("", row)
         if "\x08" in row or "\x1b" in row or "\x9b" in row or "^[[" in row:
-            row = _moved(row)
-        row = _LONG_OPTION.sub("--", row.translate(_LOOKS))
+            row = _apply_cursor_moves(row)
+        row = _LONG_OPTION.sub("--", row.translate(_TO_ASCII))
         row = _DASH.sub("-", row)
     row = _TAB.sub("  ", row.rstrip())
-    return _unmarked(row) if _MARKED.search(row) else row
+    return _strip_markers(row) if _MARKED.search(row) else row
 
 
-def _unmarked(row: str) -> str:
+def _strip_markers(row: str) -> str:
     """Remove a pager prompt or code block markers."""
     if (pager := _PAGER.match(row)) is not None:
         return row[pager.end() :]
@@ -99,14 +99,14 @@ def _unmarked(row: str) -> str:
     return _FENCE_BEHIND.sub("", row).rstrip()
 
 
-def _moved(row: str) -> str:
+def _apply_cursor_moves(row: str) -> str:
     """Render a line that contains cursor movements as a terminal would."""
     cells: list[str] = []
     at = 0
     for move in _MOVES.finditer(row):
         count = int(move["count"] or 0)
         if text := move["text"]:
-            text = text[: max(0, _WIDEST - at)]
+            text = text[: max(0, _MAX_COLUMN - at)]
             cells.extend(" " * (at - len(cells)))
             cells[at : at + len(text)] = text
             at += len(text)
@@ -115,9 +115,9 @@ def _moved(row: str) -> str:
         elif move["how"] == "D":
             at = max(0, at - max(1, count))
         elif move["how"] == "C":
-            at = min(_WIDEST, at + max(1, count))
+            at = min(_MAX_COLUMN, at + max(1, count))
         elif move["how"] == "G":
-            at = min(_WIDEST, max(1, count) - 1)
+            at = min(_MAX_COLUMN, max(1, count) - 1)
         elif move["how"] == "P":
             del cells[at : at + max(1, count)]
         elif move["how"] == "K":
@@ -134,7 +134,7 @@ def _erase(cells: list[str], at: int, which: int) -> None:
         cells[:end] = " " * end
 
 
-def _unquoted(found: list[str]) -> list[str]:
+def _strip_quote_markers(found: list[str]) -> list[str]:
     """Remove quote markers, including nested ones.
 
     A leading bar counts as a marker only on consecutive lines that are not table rows.
@@ -144,5 +144,5 @@ def _unquoted(found: list[str]) -> list[str]:
     for at, row in enumerate(found):
         if barred[at] and any(barred[max(0, at - 1) : at] + barred[at + 1 : at + 2]):
             row = row[2:]  # noqa: PLW2901  quotes can be nested
-        bare.append(_looked(_QUOTED.sub("", row)) if row.lstrip(" ").startswith(">") else row)
+        bare.append(_clean_line(_QUOTED.sub("", row)) if row.lstrip(" ").startswith(">") else row)
     return bare

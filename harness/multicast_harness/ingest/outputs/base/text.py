@@ -26,7 +26,7 @@ _BARE = re.compile(
     r"|ping|firewall-cmd|ufw|pve-firewall|ovs-\w+|show|display|cat|grep|sysctl|netstat|journalctl|dmesg|tail|less"
     r"|corosync[\w-]*)(?: .*)?)$"
 )
-_TYPED = re.compile(
+_COMMAND_WITHOUT_PROMPT = re.compile(
     r"^(?P<command>(?:sudo )?"
     r"(?:(?:omping|asmping|ssmping|mcfirst|tcpdump|ip6?tables|journalctl|netstat|sysctl) -\w"
     r"|mcast (?:omping|asmping|ssmping|mcfirst|listen) |(?:sh|show|display) (?:ip |ipv6 )?(?:igmp|mld)\b"
@@ -48,7 +48,7 @@ _NO_HOST = re.compile(
 """Words that often appear alone on a line, as a heading or as output, but are not host names."""
 _NO_PROMPT = re.compile(r"^(?:\s|\d[^@]*$|$)")
 """Rejects most non-prompt lines quickly, by their first character."""
-_LONGEST_PROMPT = 400
+_MAX_PROMPT_LENGTH = 400
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -74,10 +74,20 @@ def lines_of(text: str) -> tuple[Line, ...]:
 
 def prompt(text: str) -> Prompt | None:
     """Parse a shell or switch prompt at the start of a line. Return None if there is none."""
-    if len(text) > _LONGEST_PROMPT or _NO_PROMPT.match(text) is not None:
+    if len(text) > _MAX_PROMPT_LENGTH or _NO_PROMPT.match(text) is not None:
         return None
     text = _ENVIRONMENT.sub("", text)
-    for form in (_ROUTEROS, _IOS_XR, _FASTPATH, _SHELL, _SUSE, _COMWARE, _SWITCH, _BARE, _TYPED):
+    for form in (
+        _ROUTEROS,
+        _IOS_XR,
+        _FASTPATH,
+        _SHELL,
+        _SUSE,
+        _COMWARE,
+        _SWITCH,
+        _BARE,
+        _COMMAND_WITHOUT_PROMPT,
+    ):
         match = form.match(text)
         if match is not None:
             return Prompt(host=match.groupdict().get("host") or "", command=match["command"].strip(" >"))
@@ -86,7 +96,7 @@ def prompt(text: str) -> Prompt | None:
 
 def heading(text: str) -> str:
     """Return the host named by a heading such as ``n1:`` or ``=== n1 ===``, or an empty string."""
-    match = _HEADING.match(text) if len(text) <= _LONGEST_PROMPT else None
+    match = _HEADING.match(text) if len(text) <= _MAX_PROMPT_LENGTH else None
     if match is None or _NO_HOST.fullmatch(match["host"]) is not None:
         return ""
     return match["host"]

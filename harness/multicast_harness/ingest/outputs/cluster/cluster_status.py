@@ -211,7 +211,7 @@ def _pacemaker_xml(sheet: Sheet) -> None:
         if element is None:
             continue
         sheet.at(line)
-        values = {one["key"]: one["value"] for one in _ATTRIBUTE.finditer(element["rest"])}
+        values = {attribute["key"]: attribute["value"] for attribute in _ATTRIBUTE.finditer(element["rest"])}
         if element["what"] == "current_dc" and "with_quorum" in values:
             quorate = values["with_quorum"] == "true"
         elif element["what"] == "nodes_configured":
@@ -259,9 +259,9 @@ def _links(sheet: Sheet) -> None:
                 links[-1] = replace(links[-1], lost=(*links[-1].lost, node["node"]))
         elif links and (status := _STATUS.match(line.text)):
             links[-1] = replace(links[-1], faulty="FAULTY" in status["status"])
-        elif spoken := _TRANSPORT.match(line.text):
+        elif transport := _TRANSPORT.match(line.text):
             sheet.facts.append(
-                TotemSettings(where=sheet.block.host, at=sheet.at(line), transport=spoken["transport"])
+                TotemSettings(where=sheet.block.host, at=sheet.at(line), transport=transport["transport"])
             )
         elif not re.match(_LINKS, line.text):
             continue

@@ -108,18 +108,18 @@ def _log(sheet: Sheet) -> None:
                 spoken.setdefault(transport, line)
         if peers.accounts_for(line):
             continue
-        events = [what for words, what in _EVENTS if words.search(line.text)]
-        for what in events:
-            first.setdefault(what, line)
-            times[what] = times.get(what, 0) + repetitions(line.text)
+        events = [kind for words, kind in _EVENTS if words.search(line.text)]
+        for kind in events:
+            first.setdefault(kind, line)
+            times[kind] = times.get(kind, 0) + repetitions(line.text)
         if not events and not is_routine(line.text):
             unexplained.append(line)
     _report(sheet, unexplained, peers, has_departures=Totem.LEFT in first)
     for transport, line in spoken.items():
         sheet.facts.append(TotemSettings(where=sheet.block.host, at=sheet.at(line), transport=transport))
-    for what, line in first.items():
+    for kind, line in first.items():
         sheet.facts.append(
-            TotemLogged(where=sheet.block.host, at=sheet.at(line), what=what, times=times[what])
+            TotemLogged(where=sheet.block.host, at=sheet.at(line), what=kind, times=times[kind])
         )
 
 

@@ -27,13 +27,15 @@ _TYPE = re.compile(r"\bTYPE=(\d+)")
 _ROUTING_PROTOCOLS = frozenset({"112", "VRRP", "103", "PIM", "89", "OSPF"})
 _CLUSTER_PORT = re.compile(r"\bDPT=(?:540[3-9]|541[0-2]|4789|8472)\b")
 """The ports of corosync-qnetd, corosync and VXLAN."""
-_GOING_OUT = {Filtered.IGMP: Filtered.REPORTS, Filtered.MULTICAST: Filtered.SENT}
-_EVERYBODYS = frozenset({"224.0.0.251", "224.0.0.252", "239.255.255.250", "ff02::fb", "ff02::c", "ff02::1:3"})
+_OUTBOUND = {Filtered.IGMP: Filtered.REPORTS, Filtered.MULTICAST: Filtered.SENT}
+_DISCOVERY_GROUPS = frozenset(
+    {"224.0.0.251", "224.0.0.252", "239.255.255.250", "ff02::fb", "ff02::c", "ff02::1:3"}
+)
 """The groups of mDNS, LLMNR and SSDP, which desktops use routinely and clusters do not."""
 
 
 @dataclass(slots=True, kw_only=True)
-class _Logged:
+class _LoggedPackets:
     """The logged packets of one kind on one interface."""
 
     line: Line
@@ -43,39 +45,39 @@ class _Logged:
 
 
 def _log(sheet: Sheet) -> None:
-    seen: dict[tuple[Family, Filtered, str, str], _Logged] = {}
+    seen: dict[tuple[Family, Filtered, str, str], _LoggedPackets] = {}
     for line in sheet.block.lines:
         match = _PACKET.match(line.text)
         if match is None:
             continue
         sheet.at(line)
-        what = _what(match)
+        traffic = _classify(match)
         host, prefix = _prefix(match["before"])
         if _ACCEPTS.search(prefix):
             continue
-        if what is None:
+        if traffic is None:
             if match["protocol"].upper() in _ROUTING_PROTOCOLS or _CLUSTER_PORT.search(match["rest"]):
                 sheet.report(line, "the firewall dropped cluster or routing traffic")
             continue
         if match["out"] and not match["in"]:
-            what = (what[0], _GOING_OUT[what[1]])
-        key = (*what, host, match["in"] or match["out"] or "")
+            traffic = (traffic[0], _OUTBOUND[traffic[1]])
+        key = (*traffic, host, match["in"] or match["out"] or "")
         words = f"{prefix} SRC={match['source']} DST={match['target']} PROTO={match['protocol']}".strip()
-        seen.setdefault(key, _Logged(line=line, host=host, words=words)).count += 1
-    for (family, what_, _, interface), one in seen.items():
-        times = f", {one.count} times" if one.count > 1 else ""
+        seen.setdefault(key, _LoggedPackets(line=line, host=host, words=words)).count += 1
+    for (family, dropped, _, interface), entry in seen.items():
+        times = f", {entry.count} times" if entry.count > 1 else ""
         sheet.facts.append(
             HostFilter(
-                where=one.host or sheet.block.host,
-                at=sheet.at(one.line),
-                drops=what_,
+                where=entry.host or sheet.block.host,
+                at=sheet.at(entry.line),
+                drops=dropped,
                 family=family,
-                words=f"{one.words} on {interface}{times}",
+                words=f"{entry.words} on {interface}{times}",
             )
         )
 
 
-def _what(match: re.Match[str]) -> tuple[Family, Filtered] | None:
+def _classify(match: re.Match[str]) -> tuple[Family, Filtered] | None:
     """Classify a packet. Return None if it is irrelevant to a cluster's multicast."""
     protocol = match["protocol"].upper()
     if protocol in {"2", "IGMP"}:
@@ -87,7 +89,7 @@ def _what(match: re.Match[str]) -> tuple[Family, Filtered] | None:
         target = ip_address(match["target"])
     except ValueError:
         return None
-    if protocol in {"UDP", "17"} and target.is_multicast and str(target) not in _EVERYBODYS:
+    if protocol in {"UDP", "17"} and target.is_multicast and str(target) not in _DISCOVERY_GROUPS:
         return (Family.IGMP if target.version == 4 else Family.MLD), Filtered.MULTICAST
     return None
 

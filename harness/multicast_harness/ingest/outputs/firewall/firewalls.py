@@ -73,7 +73,7 @@ _SENT = {
 }
 _SAVED = re.compile(r"^(?:\*\w+|:\S+ \S+.*|COMMIT|#.*|(?:\[\d+:\d+\] )?-[APNI] \S+.*)$")
 _OF_IPV6 = re.compile(r"ip6tables|icmpv6|ipv6-icmp|icmp6|::/\d|(?:^| )[0-9a-f]{0,4}::")
-_MOST_ORIGINS = 6
+_MAX_ORIGINS = 6
 """The maximum number of interfaces, and of networks, to try. Cluster rules name only a few."""
 _FORWARD_DROP = re.compile(r"^(?:-P |:)FORWARD DROP|-A FORWARD .*-[jg] (?!ACCEPT|LOG|RETURN)")
 _DROP = re.compile(r"-j (?:DROP|REJECT)\b|\b(?:drop|reject)\b")
@@ -88,7 +88,7 @@ _NO_INTERFACES = "iptables -L does not show interface matches without -v"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Place:
+class _PacketOrigin:
     """A packet origin: its interface and network patterns, and a representative interface and source."""
 
     name: str
@@ -108,7 +108,7 @@ def _listed(sheet: Sheet) -> None:
 
 
 def _evaluate_iptables(sheet: Sheet, written: Sequence[Written], doubt: str = "") -> None:
-    texts = [one.text for one in written]
+    texts = [rule.text for rule in written]
     is_ipv6 = "ip6tables" in sheet.block.command or any(map(_OF_IPV6.search, texts))
     tool, family = ("ip6tables", Family.MLD) if is_ipv6 else ("iptables", Family.IGMP)
     _evaluate(sheet, written, iptables_ruleset(tool, texts), (family,), doubt)
@@ -155,23 +155,23 @@ def _report_other_hooks(sheet: Sheet, lines: Sequence[Line]) -> None:
 def _evaluate(
     sheet: Sheet, written: Sequence[Written], ruleset: Ruleset, families: Iterable[Family], doubt: str = ""
 ) -> None:
-    for one in written:
-        sheet.at(one.line)
+    for written_rule in written:
+        sheet.at(written_rule.line)
     for family in families:
-        places = _places(ruleset, 4 if family is Family.IGMP else 6)
+        places = _packet_origins(ruleset, 4 if family is Family.IGMP else 6)
         clusters: list[bool | None] = []
-        for packet, what in _PACKETS[family]:
+        for packet, traffic in _PACKETS[family]:
             try:
                 found = [(place, _outcome(ruleset, packet, place)) for place in places]
             except TooManyRulesError:
                 sheet.report(written[0].line, _TOO_LARGE)
                 return
-            passes = [one.passes for _, one in found]
-            if what is Filtered.MULTICAST:
+            passes = [result.passes for _, result in found]
+            if traffic is Filtered.MULTICAST:
                 clusters = passes
-            says = passes != clusters if what is Filtered.PROBE else not all(passes)
-            if written and says:
-                sheet.facts.append(_filter(sheet, written, found, (family, what), doubt))
+            is_relevant = passes != clusters if traffic is Filtered.PROBE else not all(passes)
+            if written and is_relevant:
+                sheet.facts.append(_filter(sheet, written, found, (family, traffic), doubt))
         if written:
             _evaluate_outgoing(sheet, written, ruleset, family)
     if written:
@@ -186,75 +186,80 @@ def _evaluate_outgoing(sheet: Sheet, written: Sequence[Written], ruleset: Rulese
     """Add facts for traffic that is blocked on every outgoing interface, whichever the cluster uses."""
     named, _ = named_origins(ruleset, 4 if family is Family.IGMP else 6, Direction.OUT)
     interfaces = ["other0", *(name.replace("*", "0") for name in named if name not in {"", "lo", "*"})]
-    for packet, what in _SENT[family]:
+    for packet, traffic in _SENT[family]:
         try:
             found = [
                 outcome(ruleset, replace(packet, interface=name), Direction.OUT)
-                for name in interfaces[: _MOST_ORIGINS + 1]
+                for name in interfaces[: _MAX_ORIGINS + 1]
             ]
         except TooManyRulesError:
             sheet.report(written[0].line, _TOO_LARGE)
             return
-        if all(one.passes is False for one in found):
+        if all(result.passes is False for result in found):
             line = _line_of(found[0].by, written, "OUTPUT")
             words = found[0].by or line.text.strip()
             at = sheet.at(line)
             sheet.facts.append(
-                HostFilter(where=sheet.block.host, at=at, drops=what, family=family, words=words)
+                HostFilter(where=sheet.block.host, at=at, drops=traffic, family=family, words=words)
             )
         elif (blocked := next((result for result in found if result.passes is False), None)) is not None:
-            reason = f"the firewall drops {what.description} on some interfaces"
+            reason = f"the firewall drops {traffic.description} on some interfaces"
             sheet.report(_line_of(blocked.by, written, "OUTPUT"), reason)
 
 
-def _outcome(ruleset: Ruleset, packet: Packet, place: _Place) -> PacketOutcome:
+def _outcome(ruleset: Ruleset, packet: Packet, place: _PacketOrigin) -> PacketOutcome:
     return outcome(ruleset, replace(packet, interface=place.interface, source=place.source))
 
 
 def _filter(
     sheet: Sheet,
     written: Sequence[Written],
-    found: Sequence[tuple[_Place, PacketOutcome]],
+    found: Sequence[tuple[_PacketOrigin, PacketOutcome]],
     dropped: tuple[Family, Filtered],
     doubt: str,
 ) -> HostFilter:
-    by = min(found, key=lambda each: (each[1].passes is not False, each[1].passes is not None))[1].by
+    by = min(found, key=lambda pair: (pair[1].passes is not False, pair[1].passes is not None))[1].by
     line = _line_of(by, written)
     origins = tuple(
         Origin(
-            drops=None if one.passes is None else not one.passes, interface=place.name, network=place.network
+            drops=None if result.passes is None else not result.passes,
+            interface=place.name,
+            network=place.network,
         )
-        for place, one in found
+        for place, result in found
     )
-    sure = all(one.drops for one in origins)
+    sure = all(origin.drops for origin in origins)
     return HostFilter(
         where=sheet.block.host,
         at=sheet.at(line),
         drops=dropped[1],
         family=dropped[0],
         words=by or line.text.strip(),
-        origins=() if sure else _shorter(origins),
-        doubt="" if sure or all(one.drops is not None for one in origins) else doubt,
+        origins=() if sure else _simplify_origins(origins),
+        doubt="" if sure or all(origin.drops is not None for origin in origins) else doubt,
     )
 
 
-def _shorter(origins: tuple[Origin, ...]) -> tuple[Origin, ...]:
+def _simplify_origins(origins: tuple[Origin, ...]) -> tuple[Origin, ...]:
     """Remove interfaces or networks that do not affect the outcome."""
-    by_place = {(one.interface, one.network): one.drops for one in origins}
-    if all(by_place["", one.network] == one.drops for one in origins):
-        origins = tuple(one for one in origins if not one.interface)
-    if all(by_place[one.interface, ""] == one.drops for one in origins):
-        origins = tuple(one for one in origins if not one.network)
+    by_place = {(origin.interface, origin.network): origin.drops for origin in origins}
+    if all(by_place["", origin.network] == origin.drops for origin in origins):
+        origins = tuple(origin for origin in origins if not origin.interface)
+    if all(by_place[origin.interface, ""] == origin.drops for origin in origins):
+        origins = tuple(origin for origin in origins if not origin.network)
     return origins
 
 
-def _places(ruleset: Ruleset, version: int) -> list[_Place]:
+def _packet_origins(ruleset: Ruleset, version: int) -> list[_PacketOrigin]:
     interfaces, ranges = named_origins(ruleset, version)
-    names = ["", *(name for name in interfaces if name not in {"", "lo", "*"})][: _MOST_ORIGINS + 1]
-    networks = list(dict.fromkeys(_networks(ranges, version)))[:_MOST_ORIGINS]
-    sources = [("", _outside(networks, version)), *((str(one), _inside(one, networks)) for one in networks)]
+    names = ["", *(name for name in interfaces if name not in {"", "lo", "*"})][: _MAX_ORIGINS + 1]
+    networks = list(dict.fromkeys(_networks(ranges, version)))[:_MAX_ORIGINS]
+    sources = [
+        ("", _address_outside(networks, version)),
+        *((str(subnet), _address_inside(subnet, networks)) for subnet in networks),
+    ]
     return [
-        _Place(
+        _PacketOrigin(
             name=name, network=network, interface=name.replace("*", "0") if name else "other0", source=source
         )
         for name in names
@@ -275,29 +280,34 @@ def _networks(ranges: Iterable[tuple[int, int]], version: int) -> Iterable[Netwo
                 yield network
 
 
-def _outside(networks: Sequence[Network], version: int) -> IPv4Address | IPv6Address:
+def _address_outside(networks: Sequence[Network], version: int) -> IPv4Address | IPv6Address:
     """Return a plausible neighbour address outside the given networks."""
     usual = (
         ("10.0.0.2", "192.168.0.2", "172.16.0.2", "198.51.100.2") if version == 4 else ("fe80::2", "fd00::2")
     )
-    addresses = [IPv4Address(one) if version == 4 else IPv6Address(one) for one in usual]
-    return next((one for one in addresses if not any(one in network for network in networks)), addresses[-1])
+    addresses = [IPv4Address(address) if version == 4 else IPv6Address(address) for address in usual]
+    return next(
+        (address for address in addresses if not any(address in network for network in networks)),
+        addresses[-1],
+    )
 
 
-def _inside(network: Network, others: Sequence[Network]) -> IPv4Address | IPv6Address:
+def _address_inside(network: Network, others: Sequence[Network]) -> IPv4Address | IPv6Address:
     """Return an address in a network, avoiding any more specific networks if possible."""
-    narrower = [one for one in others if one.prefixlen > network.prefixlen]
+    narrower = [other for other in others if other.prefixlen > network.prefixlen]
     several = network.num_addresses > 2
     first = network.network_address + 1 if several else network.network_address
     last = network.broadcast_address - 1 if several else network.broadcast_address
-    return next((one for one in (first, last) if not any(one in other for other in narrower)), first)
+    return next(
+        (address for address in (first, last) if not any(address in other for other in narrower)), first
+    )
 
 
 def _line_of(words: str, written: Sequence[Written], chain: str = "INPUT") -> Line:
     """Return the line of the deciding rule or, failing that, of the chain's policy."""
-    own = (one.line for one in written if one.text.strip() and one.text.strip() in words)
+    own = (rule.line for rule in written if rule.text.strip() and rule.text.strip() in words)
     policy = (
-        one.line for one in written if re.search(rf"policy drop|^-P {chain} DROP|^:{chain} DROP", one.text)
+        rule.line for rule in written if re.search(rf"policy drop|^-P {chain} DROP|^:{chain} DROP", rule.text)
     )
     return next(own, None) or next(policy, written[0].line)
 

@@ -40,9 +40,9 @@ def _zones(sheet: Sheet) -> None:
             continue
         if line.text:
             sheet.at(line)
-    known = [one for one in zones if "target" in one[2]]
-    for what, accepts in ((Filtered.IGMP, _accepts_igmp), (Filtered.MULTICAST, _accepts_totem)):
-        closed = [one for one in known if not accepts(one[2])]
+    known = [zone for zone in zones if "target" in zone[2]]
+    for traffic, accepts in ((Filtered.IGMP, _accepts_igmp), (Filtered.MULTICAST, _accepts_totem)):
+        closed = [zone for zone in known if not accepts(zone[2])]
         if not closed:
             continue
         name, line, _ = closed[0]
@@ -55,7 +55,7 @@ def _zones(sheet: Sheet) -> None:
             HostFilter(
                 where=sheet.block.host,
                 at=sheet.at(line),
-                drops=what,
+                drops=traffic,
                 words=f"firewalld zone {name} has no rule that allows this traffic",
                 origins=() if len(closed) == len(known) else (*origins, Origin(drops=None)),
             )
@@ -81,7 +81,8 @@ def _accepts_totem(zone: Mapping[str, str]) -> bool:
 
 def _has_port(text: str) -> bool:
     return any(
-        int(one["low"]) <= _TOTEM_PORT <= int(one["high"] or one["low"]) for one in _PORTS.finditer(text)
+        int(match["low"]) <= _TOTEM_PORT <= int(match["high"] or match["low"])
+        for match in _PORTS.finditer(text)
     )
 
 
@@ -108,10 +109,10 @@ def _ufw(sheet: Sheet) -> None:
         sheet.at(line)
     if sheet.block.lines[0].text != "Status: active" or policy == "allow":
         return
-    allowed = [one for one in rows if one["does"] == "ALLOW"]
-    everything = [one for one in allowed if one["to"].startswith(("Anywhere", "224.0.0.0/4"))]
-    totem = [*everything, *(one for one in allowed if _has_port(one["to"]))]
-    for what, accepted in ((Filtered.IGMP, everything), (Filtered.MULTICAST, totem)):
+    allowed = [row for row in rows if row["does"] == "ALLOW"]
+    everything = [row for row in allowed if row["to"].startswith(("Anywhere", "224.0.0.0/4"))]
+    totem = [*everything, *(row for row in allowed if _has_port(row["to"]))]
+    for traffic, accepted in ((Filtered.IGMP, everything), (Filtered.MULTICAST, totem)):
         origins = tuple(dict.fromkeys(_origins(accepted)))
         if Origin(drops=False) in origins:
             continue
@@ -119,7 +120,7 @@ def _ufw(sheet: Sheet) -> None:
             HostFilter(
                 where=sheet.block.host,
                 at=sheet.at(first),
-                drops=what,
+                drops=traffic,
                 words=f"ufw's default policy is {policy}, and no rule allows this traffic",
                 origins=(*origins, Origin(drops=True)) if origins else (),
             )

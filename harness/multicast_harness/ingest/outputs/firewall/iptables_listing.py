@@ -72,14 +72,14 @@ def rules(lines: Sequence[Line], command: str) -> tuple[list[Written], bool]:
         elif title := _TITLE.match(line.text):
             counts = (title["num"] is not None) + 2 * (title["counters"] is not None)
             written.append(Written(text="#", line=line))
-        elif chain and (rule := _RULE.match(_uncounted(line.text, counts))):
+        elif chain and (rule := _RULE.match(_strip_counters(line.text, counts))):
             text = _rule(rule, shows_interfaces=counts > 1)
             hides |= _HIDDEN in text
             written.append(Written(text=f"-A {chain} {text}".rstrip(), line=line))
     return written, hides
 
 
-def _uncounted(text: str, counts: int) -> str:
+def _strip_counters(text: str, counts: int) -> str:
     """Strip the numeric columns before a rule's target."""
     for _ in range(counts):
         text = _COUNTS.sub("", text, count=1)
@@ -128,7 +128,7 @@ def _matches(text: str) -> tuple[list[str], bool]:
     options: list[str] = []
     while words:
         options.append(_match(words))
-    return [one for one in options if one], goes
+    return [option for option in options if option], goes
 
 
 def _match(words: list[str]) -> str:
@@ -150,7 +150,7 @@ def _match(words: list[str]) -> str:
         sign, kind = words.pop(0), words.pop(0)
         option = f"-m pkttype {'! ' if sign == '!=' else ''}--pkt-type {kind}"
     elif word not in {"tcp", "udp", "icmp", "ipv6-icmp", "udplite", "sctp", "dccp"}:
-        option = _other(word, words)
+        option = _unknown_match(word, words)
     return option
 
 
@@ -170,12 +170,12 @@ def _addrtype(words: list[str]) -> str:
     return found
 
 
-def _other(word: str, words: list[str]) -> str:
+def _unknown_match(word: str, words: list[str]) -> str:
     """Convert an unknown match, consuming the rest of the line."""
-    said = " ".join((word, *words))
+    text = " ".join((word, *words))
     words.clear()
     return (
         "-m physdev --physdev-is-bridged"
-        if "--physdev-is-bridged" in said
-        else f"-m other {shlex.quote(said)}"
+        if "--physdev-is-bridged" in text
+        else f"-m other {shlex.quote(text)}"
     )

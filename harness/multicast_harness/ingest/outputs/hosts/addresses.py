@@ -23,18 +23,18 @@ _ROUTE = re.compile(
     r"^(?P<network>[0-9a-fA-F.:]+/\d{1,3}) (?:.* )?dev (?P<name>\S+).* src (?P<source>[0-9a-fA-F.:]+)"
 )
 _ANY_ROUTE = re.compile(r"^(?:default|unreachable|blackhole|[0-9a-fA-F.:]+(?:/\d{1,3})?) .*\bdev \S+")
-_CONFIGURED = re.compile(r"^(?P<name>[\w.-]+(?::\d+)?):? +(?:flags=|Link encap:)")
-_OF_CONFIGURED = re.compile(r"^\s*inet (?:addr:)?(?P<address>[\d.]+) .*?(?:netmask |Mask:)(?P<mask>[\d.]+)")
+_IFCONFIG = re.compile(r"^(?P<name>[\w.-]+(?::\d+)?):? +(?:flags=|Link encap:)")
+_IFCONFIG_DETAIL = re.compile(r"^\s*inet (?:addr:)?(?P<address>[\d.]+) .*?(?:netmask |Mask:)(?P<mask>[\d.]+)")
 
 
 def addresses_in(text: str) -> Iterator[str]:
     """Yield the relevant addresses that follow ``inet`` or ``inet6``, including their prefix lengths."""
     for match in _INET.finditer(text):
-        if _tells(match["address"]):
+        if _is_relevant(match["address"]):
             yield match["address"]
 
 
-def _tells(address: str) -> bool:
+def _is_relevant(address: str) -> bool:
     try:
         known = ip_interface(address)
     except ValueError:
@@ -44,7 +44,7 @@ def _tells(address: str) -> bool:
 
 def _add(sheet: Sheet, line: Line, address: str, interface: str) -> None:
     at = sheet.at(line)
-    if _tells(address):
+    if _is_relevant(address):
         sheet.facts.append(HostAddress(where=sheet.block.host, at=at, address=address, interface=interface))
 
 
@@ -65,13 +65,13 @@ def _routes(sheet: Sheet) -> None:
             sheet.at(line)
 
 
-def _configured(sheet: Sheet) -> None:
+def _ifconfig(sheet: Sheet) -> None:
     name = ""
     for line in sheet.block.lines:
-        if begun := _CONFIGURED.match(line.text):
+        if begun := _IFCONFIG.match(line.text):
             name = begun["name"]
             sheet.at(line)
-        elif name and (match := _OF_CONFIGURED.match(line.text)):
+        elif name and (match := _IFCONFIG_DETAIL.match(line.text)):
             _add(sheet, line, f"{match['address']}/{match['mask']}", name)
         elif name and line.text.startswith((" ", "\t")):
             sheet.at(line)
@@ -84,5 +84,5 @@ SHAPES: tuple[Shape, ...] = (
         r"^default via \S+ dev |^[0-9a-fA-F.:]+/\d{1,3} .*\bdev \S+ .*\b(?:proto|scope|src) ",
         _routes,
     ),
-    shape("ifconfig", _CONFIGURED.pattern, _configured),
+    shape("ifconfig", _IFCONFIG.pattern, _ifconfig),
 )

@@ -17,7 +17,7 @@ _SETTING = re.compile(
     r"^(?:/proc/sys/)?(?P<key>(?:net|kernel|vm|fs)[./][\w./@:-]+?)(?: ?= ?|:)(?P<value>.*)$"
 )
 _OF_INTERFACE = re.compile(r"^net\.ipv[46]\.conf\.(?P<interface>.+)\.(?P<name>[a-z_0-9]+)$")
-_TELLING = frozenset({"rp_filter", "force_igmp_version", "force_mld_version", "mc_forwarding"})
+_RELEVANT_SETTINGS = frozenset({"rp_filter", "force_igmp_version", "force_mld_version", "mc_forwarding"})
 _GLOBAL = frozenset({"igmp_max_memberships", "bridge-nf-call-iptables", "bridge-nf-call-ip6tables"})
 
 
@@ -63,7 +63,7 @@ def _settings(sheet: Sheet) -> None:
         value = match["value"].strip()
         if interface in {"lo", "default"}:
             continue
-        if name in (_TELLING if of_interface else _GLOBAL) and value.isdigit():
+        if name in (_RELEVANT_SETTINGS if of_interface else _GLOBAL) and value.isdigit():
             sheet.facts.append(
                 KernelSetting(
                     where=sheet.block.host, at=at, name=name, value=int(value[:9]), interface=interface

@@ -220,21 +220,21 @@ def read_json(sheet: Sheet) -> bool:
 def _json_mdb(sheet: Sheet, entry: Mapping[str, object]) -> None:
     at = sheet.at(sheet.block.lines[0])
     ports: dict[tuple[str, str, str, str], tuple[list[str], Place]] = {}
-    for one in _objects(entry.get("mdb")):
-        key = (_text(one, "dev"), _text(one, "grp"), _text(one, "src"), _text(one, "vid"))
-        ports.setdefault(key, ([], at))[0].append(_text(one, "port"))
+    for record in _objects(entry.get("mdb")):
+        key = (_text(record, "dev"), _text(record, "grp"), _text(record, "src"), _text(record, "vid"))
+        ports.setdefault(key, ([], at))[0].append(_text(record, "port"))
     routers: dict[str, tuple[list[str], Place]] = {}
     router = entry.get("router")
     for dev, known in router.items() if isinstance(router, dict) else ():
-        routers[str(dev)] = ([_text(one, "port") for one in _objects(known)], at)
+        routers[str(dev)] = ([_text(record, "port") for record in _objects(known)], at)
     _add_tables(sheet, ports, routers)
 
 
 def _json_vlans(sheet: Sheet, name: str, vlans: object) -> None:
     """Parse the per-VLAN settings of ``bridge -j vlan global``."""
-    for one in _objects(vlans):
-        settings = {str(key): value for key, value in one.items() if isinstance(value, int)}
-        _add_snooping(sheet, name, sheet.at(sheet.block.lines[0]), settings, vlan=_text(one, "vlan"))
+    for record in _objects(vlans):
+        settings = {str(key): value for key, value in record.items() if isinstance(value, int)}
+        _add_snooping(sheet, name, sheet.at(sheet.block.lines[0]), settings, vlan=_text(record, "vlan"))
 
 
 def _json_link(sheet: Sheet, entry: Mapping[str, object]) -> None:
@@ -248,8 +248,8 @@ def _json_link(sheet: Sheet, entry: Mapping[str, object]) -> None:
     }
     mtu = entry.get("mtu")
     slave = info.get("info_slave_kind") == "bridge" or "priority" in entry  # as in ``bridge -j link``
-    for one in _objects(entry.get("addr_info")):
-        for address in addresses_in(f"inet {_text(one, 'local')}/{_text(one, 'prefixlen')}"):
+    for record in _objects(entry.get("addr_info")):
+        for address in addresses_in(f"inet {_text(record, 'local')}/{_text(record, 'prefixlen')}"):
             at = sheet.at(sheet.block.lines[0])
             interface = _text(entry, "ifname")
             sheet.facts.append(
@@ -271,7 +271,7 @@ def _json_link(sheet: Sheet, entry: Mapping[str, object]) -> None:
 
 
 def _objects(value: object) -> Iterable[Mapping[str, object]]:
-    return [one for one in value if isinstance(one, dict)] if isinstance(value, Sequence) else []
+    return [item for item in value if isinstance(item, dict)] if isinstance(value, Sequence) else []
 
 
 def _text(entry: Mapping[str, object], key: str) -> str:

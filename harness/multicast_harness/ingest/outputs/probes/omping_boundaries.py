@@ -20,7 +20,7 @@ _OF_PEER = re.compile(
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Told:
+class _PeerLine:
     """A line about a peer. ``ended`` marks a summary line, and ``first`` the peer's first summary line."""
 
     number: int
@@ -37,46 +37,46 @@ def beginnings(lines: Sequence[Line], asked: int) -> frozenset[int]:
     found: set[int] = set()
     peers: set[str] = set()
     ended = False
-    for piece in _pieces(lines):
-        now = {one.peer for one in piece}
+    for piece in _chunks(lines):
+        now = {item.peer for item in piece}
         if peers and len(peers) >= asked and (ended or now.isdisjoint(peers)):
             found.add(piece[0].number)
             peers, ended = set(), False
         peers |= now
-        ended = ended or any(one.ended for one in piece)
-        found |= _repeated([one for one in piece if one.first], asked)
+        ended = ended or any(item.ended for item in piece)
+        found |= _repeated([item for item in piece if item.first], asked)
     return frozenset(found)
 
 
-def _pieces(lines: Sequence[Line]) -> Iterator[list[_Told]]:
+def _chunks(lines: Sequence[Line]) -> Iterator[list[_PeerLine]]:
     """Split after summaries, and at blank lines and titles unless one occurs inside a summary."""
     gaps = {line.number for before, line in pairwise(lines) if not before.text or before.text.endswith(":")}
-    told = [(line, match) for line in lines if (match := _OF_PEER.match(line.text))]
-    if any(match["ended"] and match["cast"] != "uni" and line.number in gaps for line, match in told):
+    matches = [(line, match) for line in lines if (match := _OF_PEER.match(line.text))]
+    if any(match["ended"] and match["cast"] != "uni" and line.number in gaps for line, match in matches):
         gaps = set()
-    piece: list[_Told] = []
-    for line, match in told:
+    piece: list[_PeerLine] = []
+    for line, match in matches:
         ended = match["ended"] is not None or line.text.endswith("never received")
         if piece and (line.number in gaps or (piece[-1].ended and not ended)):
             yield piece
             piece = []
         first = ended and match["cast"] == "uni"
-        piece.append(_Told(number=line.number, peer=match["peer"], ended=ended, first=first))
+        piece.append(_PeerLine(number=line.number, peer=match["peer"], ended=ended, first=first))
     if piece:
         yield piece
 
 
-def _repeated(summary: Sequence[_Told], asked: int) -> set[int]:
+def _repeated(summary: Sequence[_PeerLine], peer_count: int) -> set[int]:
     """Return the line numbers at which each node's output begins in a block of adjacent summaries."""
-    names = [one.peer for one in summary]
-    everybody = set(names)
-    count = len(everybody)
-    size = asked or count - 1
+    names = [item.peer for item in summary]
+    all_nodes = set(names)
+    count = len(all_nodes)
+    size = peer_count or count - 1
     again = names[:count] == names[count : 2 * count]  # the same node's summary twice
     if size < 2 or len(names) <= size or len(names) % size or again:
         return set()
     outputs = [names[at : at + size] for at in range(0, len(names), size)]
-    missing = {frozenset(everybody.difference(one)) for one in outputs}
-    if any(len(set(one)) < size for one in outputs) or len(missing) < len(outputs):
+    missing = {frozenset(all_nodes.difference(output)) for output in outputs}
+    if any(len(set(output)) < size for output in outputs) or len(missing) < len(outputs):
         return set()
-    return {one.number for one in summary[size::size]}
+    return {item.number for item in summary[size::size]}

@@ -161,7 +161,7 @@ def _omping_answer(peer: str, match: re.Match[str]) -> AnswerRead:
         cast=Cast(match["cast"]),
         sequence=int(match["seq"]),
         size=int(match["size"]),
-        distance=_whole(match["dist"]),
+        distance=_parse_int(match["dist"]),
         time_s=_seconds(match["time"]),
         duplicate=match["dup"] is not None,
     )
@@ -169,7 +169,7 @@ def _omping_answer(peer: str, match: re.Match[str]) -> AnswerRead:
 
 def _omping_figures(peer: str, match: re.Match[str]) -> FiguresRead:
     received = int(match["received"])
-    times = _four(match["rtt"] or "") if received else (None,) * 4
+    times = _round_trip_times(match["rtt"] or "") if received else (None,) * 4
     return FiguresRead(
         peer=peer,
         cast=Cast(match["cast"]),
@@ -222,7 +222,7 @@ class SsmpingLines:
     def feed(self, line: str) -> tuple[ProbeEvent, ...]:
         """Parse a line and return its events, including any statistics that it completes."""
         if self._pending is not None and (match := _S_RTT.match(line)):
-            return (self._completed(_four(match["rtt"])),)
+            return (self._completed(_round_trip_times(match["rtt"])),)
         return (*self.close(), *self._other(line))
 
     def close(self) -> tuple[ProbeEvent, ...]:
@@ -288,7 +288,7 @@ def _ssmping_answer(match: re.Match[str]) -> AnswerRead:
         peer=match["peer"],
         cast=Cast(match["cast"]),
         sequence=int(match["seq"]),
-        distance=_whole(match["dist"]),
+        distance=_parse_int(match["dist"]),
         time_s=_seconds(match["time"]),
         duplicate=match["dup"] is not None,
     )
@@ -333,7 +333,7 @@ class McFirstLines:
         return ()
 
 
-def _whole(text: str | None) -> int | None:
+def _parse_int(text: str | None) -> int | None:
     try:
         return None if text is None else int(text)
     except ValueError:
@@ -347,7 +347,7 @@ def _seconds(text: str | None, divisor: float = _MS) -> float | None:
         return None
 
 
-def _four(text: str) -> tuple[float | None, ...]:
+def _round_trip_times(text: str) -> tuple[float | None, ...]:
     """Convert four slash-separated times from milliseconds to seconds. Missing values are None."""
     parts = [_seconds(part) for part in text.split("/")][:4]
     return (*parts, *(None,) * (4 - len(parts)))

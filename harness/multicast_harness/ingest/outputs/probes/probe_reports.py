@@ -39,9 +39,9 @@ from multicast_harness.ingest.outputs.probes.probe_lines import (
 )
 from multicast_harness.net.protocols.probes.program import Cast
 
-_ENOUGH = 10
+_MIN_EXCERPT_REPLIES = 10
 """The minimum number of unicast replies that an excerpt needs for missing multicast to count as loss."""
-_PATIENCE = 2000
+_MAX_SLOW_REQUESTS = 2000
 """The request count at which a run is no longer assumed to use a 1 s interval.
 
 The usual tests send 600 requests at 1 s intervals or 10,000 requests at 1 ms intervals.
@@ -135,7 +135,7 @@ class _Run:
         )
 
     def _interval_s(self, sent: int) -> float | None:
-        unlikely = self.tool == "omping" and not self.sheet.block.command and sent >= _PATIENCE
+        unlikely = self.tool == "omping" and not self.sheet.block.command and sent >= _MAX_SLOW_REQUESTS
         return None if unlikely or self.tool == "mcfirst" else self.interval_s
 
     def close(self) -> None:
@@ -146,10 +146,10 @@ class _Run:
             before = self._skipped(peer)
             for cast in (Cast.UNICAST, other):
                 tally = self.tallies.get((peer, cast), Tally())
-                skipped, sent = _shown(tally, before, self.sent[peer])
+                skipped, sent = _excerpt_counts(tally, before, self.sent[peer])
                 if (peer, cast) in self.ended or (self.tool == "mcfirst" and cast is Cast.UNICAST):
                     continue
-                if skipped and not tally.received and sent < _ENOUGH:
+                if skipped and not tally.received and sent < _MIN_EXCERPT_REPLIES:
                     continue
                 self.sheet.facts.append(
                     ProbeFigures(
@@ -178,7 +178,7 @@ class _Run:
         return 0 if self.begun or (peer, Cast.UNICAST) in self.ended else min(firsts, default=1) - 1
 
 
-def _shown(tally: Tally, before: int, last: int) -> tuple[int, int]:
+def _excerpt_counts(tally: Tally, before: int, last: int) -> tuple[int, int]:
     """Return the number of requests sent before the excerpt starts, and the number within it.
 
     The input may start or end between the two replies to one request.
@@ -244,7 +244,7 @@ def _omping_run(block: Block, verified: bool) -> _Run:
 
 def _options(command: str) -> dict[str, str]:
     """Return the options of a command line that take a value."""
-    words = _words(command)
+    words = _tokens(command)
     found: dict[str, str] = {}
     for word, value in zip(words, [*words[1:], ""], strict=False):
         if word in _WITH_VALUE:
@@ -256,7 +256,7 @@ def _options(command: str) -> dict[str, str]:
 
 def arguments(command: str) -> tuple[str, ...]:
     """Return the node arguments of an omping command line."""
-    words = _words(command)
+    words = _tokens(command)
     start = next((at for at, word in enumerate(words) if word.rpartition("/")[2] == "omping"), None)
     if start is None:
         return ()
@@ -269,7 +269,7 @@ def arguments(command: str) -> tuple[str, ...]:
     return tuple(nodes)
 
 
-def _words(command: str) -> list[str]:
+def _tokens(command: str) -> list[str]:
     try:
         return shlex.split(command)
     except ValueError:
@@ -326,10 +326,10 @@ def _events(
 ) -> Iterable[tuple[Line, ProbeEvent]]:
     """Yield the events of each line, rejoining lines that a mail client may have wrapped."""
     for at, line in enumerate(lines):
-        said = tuple(feed(line.text))
-        if not said and line.text and at + 1 < len(lines) and not tuple(feed(lines[at + 1].text)):
-            said = tuple(feed(f"{line.text} {lines[at + 1].text.lstrip()}"))
-        for event in said:
+        parsed = tuple(feed(line.text))
+        if not parsed and line.text and at + 1 < len(lines) and not tuple(feed(lines[at + 1].text)):
+            parsed = tuple(feed(f"{line.text} {lines[at + 1].text.lstrip()}"))
+        for event in parsed:
             yield line, event
 
 

@@ -29,7 +29,7 @@ _QUERY_INTERVAL_S = 125.0
 _OTHER_QUERIER_S = 255.0
 """The time after its last query for which a querier counts as present (RFC 9776 section 8.5)."""
 _DAY_S = 86400.0
-_MOST_GROUPS = 2000
+_MAX_GROUPS = 2000
 """The maximum number of distinct streams, and of reports, to track. Further ones are ignored."""
 _HEAD = re.compile(
     r"^ ?(?:(?:\d{4}-\d\d-\d\d )?(?P<h>\d\d):(?P<m>\d\d):(?P<s>\d\d\.\d{3,9})|(?P<epoch>\d{9,10}\.\d{3,9})) "
@@ -42,10 +42,10 @@ _REPORT = re.compile(r"^igmp v(?P<version>[12]) report (?P<group>[\w.-]+)|^igmp 
 _GROUPS = re.compile(r"\[gaddr (?P<group>\S+) (?P<kind>is_ex|to_ex|is_in|to_in|allow)(?P<rest>[^\]]*)\]")
 _MLD_REPORT = re.compile(r"multicast listener report")
 _MLD_GROUP = re.compile(r"\baddr: (?P<group>[0-9a-f:]+)")
-_ASKS_FOR_ONE = re.compile(r"addr:? (?!::(?:[\s,\]]|$))")
+_GROUP_SPECIFIC = re.compile(r"addr:? (?!::(?:[\s,\]]|$))")
 _LISTENING = re.compile(r"listening on (?P<interface>[^,\s]+)")
 _MESSAGES = re.compile(r"igmp|multicast listener", re.IGNORECASE)
-_CHOSEN = re.compile(r" (?:host|src|dst|port|portrange) ")
+_RESTRICTIVE_FILTER = re.compile(r" (?:host|src|dst|port|portrange) ")
 """Capture filter keywords that may have excluded queries."""
 _OWN_LINE = re.compile(
     r"\s|IP6? |ARP,|\^C|tcpdump: |reading from file |listening on |dropped privs to "
@@ -60,7 +60,7 @@ _MAX_UNANSWERED = 2
 
 Hosts may miss one query (RFC 9776, section 8.1), and the capture may end before they answer another.
 """
-_EVERYBODYS = ("224.0.0.", "ff01::", "ff02::", "239.255.255.250")
+_WELL_KNOWN_GROUPS = ("224.0.0.", "ff01::", "ff02::", "239.255.255.250")
 
 
 @dataclass(slots=True, kw_only=True)
@@ -119,20 +119,20 @@ class _Capture:
 
     def _track(self, line: Line, flow: re.Match[str], interface: str) -> None:
         """Track VRRP masters and unanswered queries, in both directions."""
-        what = flow["what"]
-        family = Family.MLD if "multicast listener" in what else Family.IGMP
-        if vrrp := _VRRP.search(what):
+        payload = flow["what"]
+        family = Family.MLD if "multicast listener" in payload else Family.IGMP
+        if vrrp := _VRRP.search(payload):
             version = "IPv6" if ":" in flow["source"] else "IPv4"
             self._masters.setdefault((interface, version, vrrp["vrid"]), {}).setdefault(flow["source"], line)
-        elif query := _IGMP_QUERY.match(what) or _MLD_QUERY.search(what):
+        elif query := _IGMP_QUERY.match(payload) or _MLD_QUERY.search(payload):
             waiting = self._unanswered.setdefault(family, [])
             # A capture on several interfaces shows the same query more than once.
             is_copy = bool(waiting) and self._now_s - waiting[-1][0] < 1
-            if not is_copy and not _ASKS_FOR_ONE.search(query["rest"]):
+            if not is_copy and not _GROUP_SPECIFIC.search(query["rest"]):
                 waiting.append((self._now_s, line))
-        elif _MESSAGES.search(what):
+        elif _MESSAGES.search(payload):
             self._unanswered.pop(family, None)
-            self._has_members[family] = _LEAVE.search(what) is None
+            self._has_members[family] = _LEAVE.search(payload) is None
 
     def _report_gaps(self) -> None:
         for (_, _, vrid), senders in self._masters.items():
@@ -140,7 +140,7 @@ class _Capture:
                 reason = f"{len(senders)} routers each claim to be the VRRP master of virtual router {vrid}"
                 self._sheet.report(list(senders.values())[1], reason)
         command = self._sheet.block.command
-        if _CHOSEN.search(command) or _ONE_DIRECTION.search(command):
+        if _RESTRICTIVE_FILTER.search(command) or _ONE_DIRECTION.search(command):
             return
         for family, queries in self._unanswered.items():
             if len(queries) > _MAX_UNANSWERED:
@@ -166,46 +166,48 @@ class _Capture:
         self._now_s = now_s
 
     def _packet(self, line: Line, flow: re.Match[str], interface: str) -> None:
-        what = flow["what"]
-        if _MESSAGES.search(what) is None:
+        payload = flow["what"]
+        if _MESSAGES.search(payload) is None:
             self._data(line, flow, interface)
             return
-        family = Family.MLD if "multicast listener" in what else Family.IGMP
+        family = Family.MLD if "multicast listener" in payload else Family.IGMP
         self._messages.setdefault(family, line)
-        if query := _IGMP_QUERY.match(what) or _MLD_QUERY.search(what):
-            if _ASKS_FOR_ONE.search(query["rest"]):
+        if query := _IGMP_QUERY.match(payload) or _MLD_QUERY.search(payload):
+            if _GROUP_SPECIFIC.search(query["rest"]):
                 return
             version = 1 + (query["v2"] is not None) if family is Family.MLD else int(query["version"])
-            asked = self._queriers.setdefault((family, flow["source"]), _Querier(line=line, version=version))
-            asked.moments_s.append(self._now_s)
+            querier = self._queriers.setdefault(
+                (family, flow["source"]), _Querier(line=line, version=version)
+            )
+            querier.moments_s.append(self._now_s)
         else:
             self._report(line, flow)
 
     def _report(self, line: Line, flow: re.Match[str]) -> None:
-        what = flow["what"]
+        payload = flow["what"]
         found: list[tuple[str, int | None]] = []
-        if (report := _REPORT.match(what)) is not None and report["group"]:
+        if (report := _REPORT.match(payload)) is not None and report["group"]:
             found.append((report["group"], int(report["version"])))
-        elif _MLD_REPORT.search(what) and (single := _MLD_GROUP.search(what)):
+        elif _MLD_REPORT.search(payload) and (single := _MLD_GROUP.search(payload)):
             found.append((single["group"], 1))
-        for group in _GROUPS.finditer(what):
+        for group in _GROUPS.finditer(payload):
             leaves = group["kind"] in {"is_in", "to_in"} and (
                 "0 source" in group["rest"] or "{ }" in group["rest"]
             )
             if not leaves:
-                found.append((group["group"], 3 if _MLD_REPORT.search(what) is None else 2))
+                found.append((group["group"], 3 if _MLD_REPORT.search(payload) is None else 2))
         for name, version in found:
-            if len(self._reports) < _MOST_GROUPS and not name.startswith(_EVERYBODYS):
+            if len(self._reports) < _MAX_GROUPS and not name.startswith(_WELL_KNOWN_GROUPS):
                 self._reports.setdefault((name, flow["source"]), (line, version))
 
     def _data(self, line: Line, flow: re.Match[str], interface: str) -> None:
         target = flow["target"]
-        if not target.startswith(("22", "23", "ff")) or target.startswith(_EVERYBODYS):
+        if not target.startswith(("22", "23", "ff")) or target.startswith(_WELL_KNOWN_GROUPS):
             return
         key = (target, flow["source"], interface)
         stream = self._streams.get(key)
         if stream is None:
-            if len(self._streams) >= _MOST_GROUPS or not _is_group(_without_port(target)):
+            if len(self._streams) >= _MAX_GROUPS or not _is_group(_without_port(target)):
                 return
             stream = self._streams[key] = _Stream(line=line)
         stream.count += 1
@@ -213,12 +215,14 @@ class _Capture:
     def close(self) -> None:
         """Convert the accumulated totals to facts."""
         self._report_gaps()
-        for (family, address), asked in self._queriers.items():
-            self._querier(family, address, asked)
+        for (family, address), querier in self._queriers.items():
+            self._querier(family, address, querier)
         lasted_s = self._now_s - (self._first_s or 0.0) if self._first_s is not None else 0.0
-        long_enough = lasted_s >= _QUERY_INTERVAL_S and not _CHOSEN.search(self._sheet.block.command)
+        long_enough = lasted_s >= _QUERY_INTERVAL_S and not _RESTRICTIVE_FILTER.search(
+            self._sheet.block.command
+        )
         for family, line in self._messages.items():
-            if long_enough and not any(one is family for one, _ in self._queriers):
+            if long_enough and not any(known_family is family for known_family, _ in self._queriers):
                 self._sheet.facts.append(
                     NoQuerier(
                         where=self._sheet.block.host,
@@ -249,17 +253,17 @@ class _Capture:
                 )
             )
 
-    def _querier(self, family: Family, address: str, asked: _Querier) -> None:
-        moments_s = asked.moments_s
+    def _querier(self, family: Family, address: str, querier: _Querier) -> None:
+        moments_s = querier.moments_s
         several = len(moments_s) > 2  # the first two may be startup queries
         every_s = round((moments_s[-1] - moments_s[0]) / (len(moments_s) - 1)) if several else None
         self._sheet.facts.append(
             QuerierSeen(
                 where=self._sheet.block.host,
-                at=self._sheet.at(asked.line),
+                at=self._sheet.at(querier.line),
                 family=family,
                 address=address,
-                version=asked.version,
+                version=querier.version,
                 interval_s=float(every_s) if every_s else None,
                 after_losing=self._after_losing(family, address, moments_s),
             )
@@ -270,9 +274,9 @@ class _Capture:
         own = _number(address)
         better = sorted(
             at_s
-            for (other, source), asked in self._queriers.items()
+            for (other, source), querier in self._queriers.items()
             if other is family and own and 0 < _number(source) < own
-            for at_s in asked.moments_s
+            for at_s in querier.moments_s
         )
         count = 0
         for at_s in moments_s:
@@ -302,7 +306,7 @@ def _is_group(address: str) -> bool:
         return False
 
 
-def _captured(sheet: Sheet) -> None:
+def _parse_capture(sheet: Sheet) -> None:
     capture = _Capture(sheet)
     for line in sheet.block.lines:
         if line.text:
@@ -316,6 +320,6 @@ SHAPES = (
         r"^ ?(?:(?:\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d\.\d{3,9}|\d{9,10}\.\d{3,9}) "
         r"(?:[\w.@-]+ +(?:In|Out|B|M|P|\?) +)?(?:IP6? |ARP,|[0-9a-f]{2}(?::[0-9a-f]{2}){5} |STP )"
         r"|^IP6? .* > \S+: |^tcpdump: |^reading from file |^listening on \S+, link-type",
-        _captured,
+        _parse_capture,
     ),
 )

@@ -36,39 +36,42 @@ def read_json(sheet: Sheet) -> None:
 
 
 def _mctl(sheet: Sheet, data: _Object) -> None:
-    for one in _objects(data.get("multicast-queriers")):
+    for entry in _objects(data.get("multicast-queriers")):
         _querier(
             sheet,
-            one,
-            address=_text(one, "querier"),
-            vlan=_text(one, "vid"),
-            interval_s=number(_text(one, "interval")),
+            entry,
+            address=_text(entry, "querier"),
+            vlan=_text(entry, "vid"),
+            interval_s=number(_text(entry, "interval")),
         )
-    for one in _objects(data.get("multicast-groups")):
-        ports = one.get("ports")
+    for entry in _objects(data.get("multicast-groups")):
+        ports = entry.get("ports")
         sheet.facts.append(
             Members(
-                where=_text(one, "bridge"),
+                where=_text(entry, "bridge"),
                 at=sheet.at(sheet.block.lines[0]),
-                group=_text(one, "group"),
+                group=_text(entry, "group"),
                 ports=tuple(map(str, ports)) if isinstance(ports, list) else (),
-                vlan=_text(one, "vid"),
+                vlan=_text(entry, "vid"),
             )
         )
 
 
 def _frr(sheet: Sheet, data: _Object) -> None:
     """Parse one object per interface. For MLD, these are nested in an object per VRF."""
-    for name, one in data.items():
-        if not isinstance(one, dict):
+    for name, entry in data.items():
+        if not isinstance(entry, dict):
             continue
-        if address := _text(one, "querierIp"):
-            _querier(sheet, {"interface": name, **one}, address=address, own=one.get("querier") is True)
-        elif groups := [*_objects(one.get("groups")), *(inner for inner in one.values() if _is_group(inner))]:
+        if address := _text(entry, "querierIp"):
+            _querier(sheet, {"interface": name, **entry}, address=address, own=entry.get("querier") is True)
+        elif groups := [
+            *_objects(entry.get("groups")),
+            *(inner for inner in entry.values() if _is_group(inner)),
+        ]:
             for group in groups:
                 _member(sheet, name, _text(group, "group"))
-        elif any(isinstance(inner, dict) and "querierIp" in inner for inner in one.values()):
-            _frr(sheet, one)
+        elif any(isinstance(inner, dict) and "querierIp" in inner for inner in entry.values()):
+            _frr(sheet, entry)
 
 
 def _is_group(value: object) -> TypeGuard[_Object]:
@@ -83,7 +86,7 @@ def _member(sheet: Sheet, name: str, group: str) -> None:
 
 def _querier(
     sheet: Sheet,
-    one: _Object,
+    record: _Object,
     *,
     address: str,
     own: bool = False,
@@ -91,7 +94,7 @@ def _querier(
     interval_s: float | None = None,
     line: Line | None = None,
 ) -> None:
-    name = _text(one, "interface")
+    name = _text(record, "interface")
     if address:
         sheet.facts.append(
             QuerierSeen(
@@ -102,7 +105,7 @@ def _querier(
                 vlan=vlan or vlan_of(name),
                 port=name,
                 own=own,
-                version=whole(_text(one, "version")),
+                version=whole(_text(record, "version")),
                 interval_s=interval_s,
             )
         )
@@ -119,21 +122,21 @@ def _overview(sheet: Sheet) -> None:
     """Parse ``mctl show igmp``: settings, followed by a row for each interface that has a querier."""
     for line in sheet.block.lines:
         if row := _ROW.match(line.text):
-            one = row.groupdict()
+            entry = row.groupdict()
             interval_s = number(row["interval"])
             _querier(
-                sheet, one, address=row["querier"], vlan=row["vid"] or "", interval_s=interval_s, line=line
+                sheet, entry, address=row["querier"], vlan=row["vid"] or "", interval_s=interval_s, line=line
             )
         elif re.match(rf"{_OVERVIEW}|^[A-Z][\w ()]+: ", line.text):
             sheet.at(line)
 
 
 def _objects(value: object) -> Iterator[_Object]:
-    yield from (one for one in value if isinstance(one, dict)) if isinstance(value, list) else ()
+    yield from (item for item in value if isinstance(item, dict)) if isinstance(value, list) else ()
 
 
-def _text(one: _Object, key: str) -> str:
-    value = one.get(key)
+def _text(record: _Object, key: str) -> str:
+    value = record.get(key)
     return "" if value is None or isinstance(value, dict | list) else str(value)
 
 

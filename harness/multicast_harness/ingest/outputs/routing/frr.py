@@ -34,7 +34,7 @@ def _interfaces(sheet: Sheet) -> None:
             )
 
 
-_ONE = r"^Interface : (?!global$)\S+$|^Interface \S+: MLD running$"
+_DETAIL_START = r"^Interface : (?!global$)\S+$|^Interface \S+: MLD running$"
 _NAME = re.compile(r"^Interface (?:: (?P<igmp>\S+)|(?P<mld>\S+): MLD running)$")
 _PAIR = re.compile(r"^\s*(?P<key>[A-Z][\w ,*/.-]{1,30}?) *: +(?P<value>\S.*)$")
 
@@ -53,9 +53,9 @@ def _detail(sheet: Sheet) -> None:
     for name, values in found:
         if not values.keys() & {"QuerierIp", "Querier"}:
             continue
-        told, line = values.get("QuerierIp") or values["Querier"]
-        own = "(this " in told or values.get("Querier", ("",))[0] == "local"
-        address = told.split()[0]
+        querier, line = values.get("QuerierIp") or values["Querier"]
+        own = "(this " in querier or values.get("Querier", ("",))[0] == "local"
+        address = querier.split()[0]
         if address in {"local", "other"}:
             address = values.get("Address", ("",))[0] if own else ""
         version = values.get("Version") or values.get("MLD version") or ("",)
@@ -76,14 +76,14 @@ def _statistics(sheet: Sheet) -> None:
             continue
         sheet.at(line)
     name = values.get("Interface", ("",))[0].replace("global", "")
-    heard = [key for key in _RECEIVED if whole(values.get(key, ("0",))[0])]
-    if heard:
-        add_querier(sheet, values[heard[-1]][1], (name, "", heard[-1][1]), own=False)
+    nonzero = [key for key in _RECEIVED if whole(values.get(key, ("0",))[0])]
+    if nonzero:
+        add_querier(sheet, values[nonzero[-1]][1], (name, "", nonzero[-1][1]), own=False)
     elif whole(values.get("general queries sent", ("0",))[0]):
         add_querier(sheet, values["general queries sent"][1], (name, "", ""), own=True)
 
 
-_OTHERS = r"^\s*Interface +(?:Address +)?(?:Source +Group|Group +Source) +(?:Socket|Timer) "
+_UNPARSED_TABLES = r"^\s*Interface +(?:Address +)?(?:Source +Group|Group +Source) +(?:Socket|Timer) "
 """The headers of "show ip igmp join" and "sources", whose rows are not parsed."""
 _GROUPS = r"^\s*Interface +(?:Address +)?Group +(?:Mode +Timer|Version +Uptime)"
 _GROUP = re.compile(
@@ -97,13 +97,19 @@ def _groups(sheet: Sheet) -> None:
     for line in sheet.block.lines:
         if row := _GROUP.match(line.text):
             member(sheet, line, row["group"], row["port"])
-        elif re.match(rf"{_GROUPS}|{_OTHERS}|^Total (?:IGMP|MLD) groups: |^Watermark warn limit", line.text):
+        elif re.match(
+            rf"{_GROUPS}|{_UNPARSED_TABLES}|^Total (?:IGMP|MLD) groups: |^Watermark warn limit", line.text
+        ):
             sheet.at(line)
 
 
 SHAPES = (
     shape("show ip igmp interface (FRRouting)", _HEAD, _interfaces),
-    shape("show ip igmp interface detail (FRRouting)", _ONE, _detail),
+    shape("show ip igmp interface detail (FRRouting)", _DETAIL_START, _detail),
     shape("show ip igmp statistics (FRRouting)", _STATISTICS, _statistics),
-    shape("show ip igmp groups (FRRouting)", rf"{_GROUPS}|{_OTHERS}|^Total (?:IGMP|MLD) groups: ", _groups),
+    shape(
+        "show ip igmp groups (FRRouting)",
+        rf"{_GROUPS}|{_UNPARSED_TABLES}|^Total (?:IGMP|MLD) groups: ",
+        _groups,
+    ),
 )

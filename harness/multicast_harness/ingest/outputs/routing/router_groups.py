@@ -21,7 +21,7 @@ _ROW = re.compile(
 )
 _NO_GROUP = re.compile(r"(?:1?\d{1,2}|2[01]\d|22[0-3])\.|[0-9a-eA-E][0-9a-fA-F]{0,3}:")
 """A unicast address, which identifies a source row even if its indentation was lost."""
-_ALONE = re.compile(rf"^\s*(?P<address>{ADDRESS})$")
+_BARE_ADDRESS = re.compile(rf"^\s*(?P<address>{ADDRESS})$")
 _PAIR = re.compile(rf"^\((?P<source>\*|{ADDRESS}), (?P<group>{ADDRESS})\)$")
 _OF_PAIR = re.compile(rf"^\s*Type: \w+, Interface: (?P<port>{_PORT})$")
 _REST = re.compile(
@@ -41,7 +41,7 @@ def _groups(sheet: Sheet) -> None:
             member(sheet, line, group, row["port"], source)
             _reported(sheet, line, group, row["reporter"])
             group = group if of_source else ""
-        elif alone := _ALONE.match(line.text):
+        elif alone := _BARE_ADDRESS.match(line.text):
             group = alone["address"]
             sheet.at(line)
         elif pair := _PAIR.match(line.text):

@@ -76,36 +76,36 @@ def _interfaces(sheet: Sheet) -> None:
             continue
         if line.text:
             sheet.at(line)
-    for one in seen:
-        _querier_on(sheet, one, family)
+    for interface in seen:
+        _querier_on(sheet, interface, family)
 
 
-def _sentence(sheet: Sheet, line: Line, one: _Interface) -> None:
+def _sentence(sheet: Sheet, line: Line, interface: _Interface) -> None:
     if interval := _INTERVAL.match(line.text):
-        one.interval_s = number(interval["seconds"])
-    elif spoken := _VERSION.match(line.text):
-        one.version = int(spoken["version"])
+        interface.interval_s = number(interval["seconds"])
+    elif transport := _VERSION.match(line.text):
+        interface.version = int(transport["version"])
     elif address := _OWN_ADDRESS.match(line.text):
-        one.addresses = (*one.addresses, address["address"])
+        interface.addresses = (*interface.addresses, address["address"])
     elif querier := _QUERIER.match(line.text):
-        one.querier = (line, querier)
+        interface.querier = (line, querier)
     elif joined := _JOINED.findall(line.text):
         for group in joined:
             sheet.facts.append(
-                GroupJoined(where=sheet.block.host, at=sheet.at(line), group=group, interface=one.name)
+                GroupJoined(where=sheet.block.host, at=sheet.at(line), group=group, interface=interface.name)
             )
     elif (snoops := _SNOOPS.match(line.text)) and (snoops["globally"] or snoops["here"]):
-        vlan = "" if snoops["globally"] else vlan_of(one.name)
+        vlan = "" if snoops["globally"] else vlan_of(interface.name)
         on = snoops["on"] == "enabled"
         sheet.facts.append(
             Snooping(where=sheet.block.host, at=sheet.at(line), family=Family.IGMP, on=on, vlan=vlan)
         )
 
 
-def _querier_on(sheet: Sheet, one: _Interface, family: Family) -> None:
-    if one.querier is None:
+def _querier_on(sheet: Sheet, interface: _Interface, family: Family) -> None:
+    if interface.querier is None:
         return
-    line, querier = one.querier
+    line, querier = interface.querier
     address = querier["address"]
     if address in {"0.0.0.0", "::", "none"}:  # noqa: S104  not a bind address
         return
@@ -115,11 +115,11 @@ def _querier_on(sheet: Sheet, one: _Interface, family: Family) -> None:
             at=sheet.at(line),
             family=family,
             address=address.lower() if family is Family.MLD else address,
-            vlan=vlan_of(one.name),
-            port=one.name,
-            own=querier["own"] is not None or address in one.addresses,
-            version=one.version,
-            interval_s=one.interval_s,
+            vlan=vlan_of(interface.name),
+            port=interface.name,
+            own=querier["own"] is not None or address in interface.addresses,
+            version=interface.version,
+            interval_s=interface.interval_s,
         )
     )
 

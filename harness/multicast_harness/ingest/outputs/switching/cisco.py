@@ -45,9 +45,9 @@ def _family(sheet: Sheet) -> Family | None:
     return Family.IGMP if _OF_IGMP.search(above) else None
 
 
-def _name(sheet: Sheet, family: Family | None, what: str) -> None:
+def _name(sheet: Sheet, family: Family | None, kind: str) -> None:
     command = "show ipv6 mld" if family is Family.MLD else "show ip igmp"
-    sheet.name = f"{command} snooping {what}"
+    sheet.name = f"{command} snooping {kind}"
 
 
 _IOS_HEAD = r"^\s*Global (?:IGMP|MLD) Snooping configuration"

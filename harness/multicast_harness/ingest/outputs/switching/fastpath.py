@@ -15,7 +15,7 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 _TITLE = r"^(?:Vlan|VLAN) (?P<vlan>\d{1,4}) : +(?P<family>IGMP|MLD) Snooping querier status$"
 _PAIR = re.compile(r"^(?P<key>[A-Z][\w ()]+?)\.{3,} ?(?P<value>.*)$")
-_OTHERS = ("elected querier", "last querier address")
+_OTHER_QUERIER_KEYS = ("elected querier", "last querier address")
 _MODE = "igmp snooping querier vlan mode"
 
 
@@ -38,8 +38,9 @@ def _querier(sheet: Sheet, line: Line, title: re.Match[str], values: dict[str, s
     vlan, family = title["vlan"], Family(title["family"])
     state = values.get("operational state", "")
     own = state == "Querier"
-    heard = [values[key] for key in _OTHERS if values.get(key, "0.0.0.0") not in {"", "0.0.0.0"}]  # noqa: S104
-    address = values.get("querier vlan address", "") if own else next(iter(heard), "")
+    unset = {"", "0.0.0.0"}  # noqa: S104  not a bind address
+    other_queriers = [values[key] for key in _OTHER_QUERIER_KEYS if values.get(key, "") not in unset]
+    address = values.get("querier vlan address", "") if own else next(iter(other_queriers), "")
     mode = values.get(_MODE) or values.get("mld snooping querier vlan mode")
     if address or own:
         sheet.facts.append(

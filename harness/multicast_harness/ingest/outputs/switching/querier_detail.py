@@ -30,7 +30,7 @@ _Values = dict[str, tuple[str, Line]]
 
 def _detail(sheet: Sheet) -> None:
     """Parse the key/value lines for the elected querier, the global settings and the per-VLAN settings."""
-    asked = re.search(r"\bvlan (?P<vlan>\d{1,4})\b", sheet.block.command)
+    vlan_argument = re.search(r"\bvlan (?P<vlan>\d{1,4})\b", sheet.block.command)
     first: _Values = {}
     vlans: dict[str, _Values] = {}
     elected: dict[str, tuple[Line, re.Match[str]]] = {}
@@ -57,7 +57,9 @@ def _detail(sheet: Sheet) -> None:
         port = first.get("port", ("", line))[0]
         version = first.get(f"{family.value.lower()} version", ("", line))[0].lstrip("v")
         if port or version:
-            _querier(sheet, line, family, (asked["vlan"] if asked else "", address, port, version))
+            _querier(
+                sheet, line, family, (vlan_argument["vlan"] if vlan_argument else "", address, port, version)
+            )
     if not sheet.facts:
         sheet.understood.clear()  # an address alone could come from any command
 
@@ -101,8 +103,8 @@ def _address(text: str) -> str:
     return "" if text in {"0.0.0.0", "::", "N/A"} else text  # noqa: S104  not a bind address
 
 
-def _querier(sheet: Sheet, line: Line, family: Family, told: tuple[str, str, str, str]) -> None:
-    vlan, address, port, version = told
+def _querier(sheet: Sheet, line: Line, family: Family, details: tuple[str, str, str, str]) -> None:
+    vlan, address, port, version = details
     sheet.facts.append(
         QuerierSeen(
             where=sheet.block.host,

@@ -64,18 +64,18 @@ def _settings(sheet: Sheet) -> None:
         elif interval := _INTERVAL.match(line.text):
             found[-1].interval_s = number(interval["seconds"])
         sheet.at(line)
-    for one in found:
-        if one.on is None and one.querier is None:
+    for settings in found:
+        if settings.on is None and settings.querier is None:
             continue
         sheet.facts.append(
             Snooping(
                 where=sheet.block.host,
-                at=sheet.at(one.line),
-                family=one.family,
-                on=one.on,
-                vlan=one.vlan,
-                querier=one.querier,
-                query_interval_s=one.interval_s,
+                at=sheet.at(settings.line),
+                family=settings.family,
+                on=settings.on,
+                vlan=settings.vlan,
+                querier=settings.querier,
+                query_interval_s=settings.interval_s,
             )
         )
 
@@ -159,8 +159,8 @@ def _begins_list(table: _Table, line: Line) -> bool:
         table.source = "" if group["source"] in {"*", "0.0.0.0"} else group["source"]  # noqa: S104  not a bind address
         if group["port"]:
             _member(table, line, group["port"])
-    elif what := _LIST.match(line.text):
-        table.to_routers = what["what"] == "Router"
+    elif kind := _LIST.match(line.text):
+        table.to_routers = kind["what"] == "Router"
         if table.to_routers:
             table.routers.setdefault(table.vlan, (line, []))
     elif re.match(r"^\s*MAC group", line.text):
@@ -201,7 +201,7 @@ _INTERFACES = r"^\s*Interface information(?: of VPN-Instance: .*)?$"
 _NAME = re.compile(r"^\s*(?P<name>[A-Z][\w/.-]*\d) ?\((?P<own>[^\s()]{2,60})\):?$")
 _QUERIER = re.compile(r"^\s*Querier for (?P<family>IGMP|MLD): (?P<address>[^\s(]+)(?P<own> \(this router\))?")
 _VERSION = re.compile(r"^\s*(?:Current )?(?:IGMP|MLD) version(?: is|:) (?P<version>[123])")
-_EVERY = re.compile(r"^\s*Value of query interval for (?:IGMP|MLD).*: (?P<seconds>\d{1,6})")
+_QUERY_INTERVAL = re.compile(r"^\s*Value of query interval for (?:IGMP|MLD).*: (?P<seconds>\d{1,6})")
 
 
 def _interfaces(sheet: Sheet) -> None:
@@ -211,9 +211,9 @@ def _interfaces(sheet: Sheet) -> None:
     for line in sheet.block.lines:
         if begun := _NAME.match(line.text):
             name, version, interval_s = begun["name"], None, None
-        elif spoken := _VERSION.match(line.text):
-            version = whole(spoken["version"])
-        elif every := _EVERY.match(line.text):
+        elif transport := _VERSION.match(line.text):
+            version = whole(transport["version"])
+        elif every := _QUERY_INTERVAL.match(line.text):
             interval_s = number(every["seconds"])
         elif querier := _QUERIER.match(line.text):
             at, family = sheet.at(line), Family(querier["family"])
