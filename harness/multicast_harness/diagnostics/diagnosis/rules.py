@@ -226,9 +226,9 @@ RULES = (
           "the firewall alone explains the loss"),
 
     _rule("joined-on-bridge-port", W.PROVES, hosts.tunnel_joins_on_a_port,
-          "the bridge consumes all traffic that arrives on its ports, so the VXLAN interface receives nothing"),
+          "the bridge consumes all traffic from its ports, so the VXLAN interface receives nothing"),
     _rule("joined-on-bridge-port", W.POINTS, hosts.joined_on_a_port,
-          "the bridge consumes all traffic that arrives on its ports, so the application receives nothing"),
+          "the bridge consumes all traffic from its ports, so the application receives nothing"),
 
     _rule("on-loopback", W.PROVES, hosts.totem_is_on_loopback,
           "other nodes cannot reach corosync on a loopback address"),
