@@ -19,25 +19,28 @@ from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.source import FilePosition, Mapping, Node, Scalar
 from multicast_harness.scenario.tools import CorosyncSettings, CorosyncUse
 
-_KNET = "knet is run as udpu, without its link monitoring, path MTU discovery and fragmentation"
+_KNET = "knet is simulated as udpu, without knet's link monitoring, path MTU discovery and fragmentation"
 _DEFAULT_KNET = f"the default transport is knet (corosync 2 would use multicast), and {_KNET}"
 _DEFAULT_UDP = (
-    "no transport is set, so the multicast of corosync 2 is assumed; corosync 3 would use knet; "
-    'check "corosync -v", then set "transport: udp" for version 2 or "transport: knet" for version 3'
+    "no transport is set, so multicast is assumed, as in corosync 2 (corosync 3 would use knet); check "
+    '"corosync -v", then set "transport: udp" for version 2 or "transport: knet" for version 3'
 )
-_MIXED_TRANSPORTS = "knet and udpu nodes cannot communicate, but the built-in nodes treat both alike"
+_MIXED_TRANSPORTS = (
+    "knet and udpu nodes cannot communicate, but the built-in corosync implementation treats both "
+    "transports as the same"
+)
 _LAB_LOSS = "a lab drops frames at the sender, which can block a real knet node instead of isolating it"
 _LAB_NETMTU = "the configuration that is generated for the installed corosync omits netmtu with knet"
 _SLOW_ROTATION = (
-    "the built-in node passes the token much more slowly than corosync, which can exceed the token timeout "
-    "at this speed and cluster size"
+    "the built-in corosync implementation passes the token much more slowly than the real one, which can "
+    "exceed the token timeout at this speed and cluster size"
 )
 _MULTICAST_LOST = (
-    "the built-in node replaces corosync, which reacts to lost multicast at other times (minutes later in a "
-    "quiet ring) and rejoins its group"
+    "a built-in implementation replaces corosync; the real corosync reacts to multicast loss with different "
+    "timing (minutes later in an idle ring) and rejoins its group"
 )
 _TWO_NODE = "two_node implies wait_for_all, which is not modelled, so a node that starts alone has quorum"
-_EXPECTED_VOTES = "corosync raises expected_votes to the votes that are present, which is not modelled"
+_EXPECTED_VOTES = "corosync raises expected_votes to the number of votes present, which is not modelled"
 _NO_CONFIG = Audit(gaps=(), settings={})
 
 _Found = Assumption | ConditionalAssumption
@@ -45,7 +48,7 @@ _Found = Assumption | ConditionalAssumption
 
 @dataclass(frozen=True, slots=True)
 class _Source:
-    """The settings of the whole cluster, or of one node under ``except``, and their place in the file."""
+    """The settings of the whole cluster, or of one node under ``except``, and their file location."""
 
     variant: LoadedVariant
     loc: Loc
@@ -61,7 +64,7 @@ class _Source:
         return None if setting is None else setting.value
 
     def at_key(self, key: str, reason: str, kind: AssumptionKind = AssumptionKind.NOT_MODELLED) -> Assumption:
-        """Return an assumption at the scenario key, else at that key in the configuration, else nearby."""
+        """Return an assumption located at a key in the scenario or configuration, or else at its parent."""
         if key in self.written.model_fields_set:
             where = self.variant.where((*self.loc, key), key=True)
             text = quote(key, self.variant.text((*self.loc, key)))
@@ -134,7 +137,7 @@ def _when(
 
 
 def _unless_installed(assumption: Assumption, tool: PlanCorosync) -> _Found:
-    """Limit an assumption about the built-in node to the runs that use this node."""
+    """Limit an assumption about the built-in implementation to the runs that use it."""
     return _when(AssumptionCondition.PREDICTED, assumption, tool) if tool.made is Made.SYSTEM else assumption
 
 
@@ -183,7 +186,7 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
     hosts = [plan.host(name) for name in tool.hosts]
     if all(interfaces[host.node or host.name] == 1 for host in hosts):
         return
-    reason = "the cluster uses the interfaces that the scenario names, whatever address is configured"
+    reason = "the cluster uses the interfaces specified in the scenario, regardless of the configured address"
     used = {str(address) for host in hosts for address in (host.address, host.address6)}
     for address in addresses:
         if address.value not in used:
@@ -213,7 +216,7 @@ def _mismatches(common: _Source, node: _Source, *, judges_quorum: bool) -> Itera
         yield node.at_gap(Gap(line=node.audit.addresses[0].line, text="", reason=reason))
     for key in ("two_node", "expected_votes") if judges_quorum else ():
         if node.value(key) != common.value(key):
-            yield node.at_key(key, "quorum settings of a single node are not modelled")
+            yield node.at_key(key, "per-node quorum settings are not modelled")
 
 
 def _quorum(source: _Source, tool: PlanCorosync) -> Iterator[_Found]:

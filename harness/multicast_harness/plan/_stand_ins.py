@@ -1,4 +1,4 @@
-"""The assumptions that planning adds: stand-ins for real protocols, and ignored cluster settings."""
+"""The assumptions that planning adds: substitutes for real protocols, and ignored cluster settings."""
 
 from __future__ import annotations
 
@@ -15,9 +15,13 @@ from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.tools import CorosyncUse, DiscoveryUse
 
 _VRRP = "VRRP (IP protocol 112) is sent as UDP to port 112, so filters treat it differently"
-_DISCOVERY = "a generic exchange of multicast questions and unicast answers replaces this discovery protocol"
+_DISCOVERY = (
+    "this discovery protocol is simulated as a generic exchange of multicast requests and unicast replies"
+)
 _PREDICTED = "the model cannot run an installed program, so the built-in implementation replaces it"
-_BOND_HASH = "the Linux hash decides which traffic uses this bond member, and a switch may use another hash"
+_BOND_HASH = (
+    "the Linux hash decides which traffic uses this bond member, but a real switch may use a different hash"
+)
 
 
 def with_assumptions(plan: Plan, variant: LoadedVariant, names: Names) -> Plan:

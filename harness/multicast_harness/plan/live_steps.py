@@ -29,7 +29,7 @@ from multicast_harness.scenario.tools import tool_of
 _SHORT = re.compile(r"\s*(?P<place>[^\s=:{}\[\]]+)\s*=(?P<value>.*)", re.DOTALL)
 _QUERIERS = frozenset({"querier", "mld_querier"})
 _MOMENTS = ("start", "stop")
-_EXAMPLES = "write sw1.querier=on, or a step as a timeline has it, such as 'link_down: n3'"
+_EXAMPLES = "use a setting such as sw1.querier=on, or a timeline step such as 'link_down: n3'"
 
 
 class StepError(HarnessError):
@@ -119,7 +119,7 @@ def _null(node: Node) -> Scalar:
     return Scalar(value=None, text="null", where=node.where)
 
 
-# --- what is written --------------------------------------------------------------------------------------
+# --- parsing ----------------------------------------------------------------------------------------------
 
 
 def _read(text: str, plan: Plan, at_s: float) -> Mapping:
@@ -130,9 +130,9 @@ def _read(text: str, plan: Plan, at_s: float) -> Mapping:
         written = _written(match["place"], parse(match["value"], place), plan) if match else None
         step = written or parse(text, place)
         if not isinstance(step, Mapping):
-            raise StepError(f"{text}: {_EXAMPLES}")
+            raise StepError(f"{text}: invalid step; {_EXAMPLES}")
         if step.get("at") is not None:
-            raise StepError(f"{text}: it happens now; leave out at")
+            raise StepError(f'{text}: the step is applied immediately, so it cannot have a time; remove "at"')
         at = parse(f"{at_s:.3f}".rstrip("0").rstrip(".") + "s", place)
     except ScenarioError as error:
         raise StepError("\n".join(map(_told, error.problems))) from error
@@ -152,7 +152,7 @@ def _written(place: str, value: Node, plan: Plan) -> Node:
         return put(put(empty, ("set", "switch"), name), ("set", *setting.split(".")), value)
     if setting in _QUERIERS and isinstance(value, Scalar) and value.text in {"on", "off"}:
         return put(empty, (f"{'start' if value.text == 'on' else 'stop'}_{setting}",), name)
-    raise StepError(f"{place}: {device} is no switch; {_EXAMPLES}")
+    raise StepError(f"{place}: {device} is not a switch; {_EXAMPLES}")
 
 
 def _parted(place: str, devices: tuple[str, ...]) -> tuple[str, str]:
@@ -162,7 +162,7 @@ def _parted(place: str, devices: tuple[str, ...]) -> tuple[str, str]:
         return found, place[len(found) + 1 :]
     device, _, setting = place.partition(".")
     if not setting:
-        raise StepError(f"{place}: there is no such step{closest(place, ACTIONS)}; {_EXAMPLES}")
+        raise StepError(f"{place}: unknown step{closest(place, ACTIONS)}; {_EXAMPLES}")
     return meant(device, devices, "device"), setting
 
 

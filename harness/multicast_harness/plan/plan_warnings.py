@@ -34,11 +34,11 @@ from multicast_harness.scenario.traffic import version_of
 LONG_S = 120.0
 """A warning is issued if the file sets no speed and a lab would take at least this much real time."""
 _FAST, _FAST_WITH_BRIDGES = 100, 30
-"""The speeds that the usual timers allow. The kernel bridge sends at most one query per second."""
+"""The highest speeds that typical timers allow. The kernel bridge sends at most one query per second."""
 _STAYS_HOME = (
-    "with ttl: 0 datagrams to an IPv4 group never leave their host; with ttl: 1 they reach the subnet"
+    'with "ttl: 0", datagrams to an IPv4 group never leave the sender; use "ttl: 1" to reach the subnet'
 )
-_ONLY_6 = "every group here is an IPv6 group"
+_ONLY_6 = "all groups in this scenario are IPv6 groups"
 
 
 def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[PlanWarning]:
@@ -64,7 +64,10 @@ def _clusters(scenario: Scenario) -> Iterator[PlanWarning]:
             from multicast_harness.scenario.cluster_config.read import read  # noqa: PLC0415  most scenarios have none
 
             for remark in read(written.config, Path("config")).remarks:
-                yield ("traffic", name, "config"), f"its line {remark.line}: {remark.message}"
+                yield (
+                    ("traffic", name, "config"),
+                    f"line {remark.line} of the cluster configuration: {remark.message}",
+                )
 
 
 # --- the network --------------------------------------------------------------------------------------------
@@ -75,8 +78,9 @@ def _without_a_profile(network: Network) -> Iterator[PlanWarning]:
     for name, switch in network.switches.items():
         if not {"profile", "emulated"} & switch.model_fields_set:
             message = (
-                f"{name} has no profile, so it is a Linux bridge, which floods until it knows a querier; for "
-                "another switch write profile: juniper-ex (mcast profiles lists them)"
+                f"{name} has no profile, so it is a Linux bridge, which floods multicast until it detects a "
+                'querier; for a different switch, set a profile such as "profile: juniper-ex" (run "mcast '
+                'profiles" for a list)'
             )
             yield ("network", "switches", name), message
 
@@ -99,10 +103,13 @@ def _places(network: Network, names: Names) -> Iterator[PlanWarning]:
         found = [place for text in written for place in _switches(text, names)]
         if len(found) > count:
             without = ", ".join(dict.fromkeys(found[count:]))
-            hosts_are = "is one host" if count == 1 else f"are {count} hosts"
+            defined = "1 host" if count == 1 else f"{count} hosts"
             yield (
                 (*loc, "on"),
-                f"{name} {hosts_are}, and {len(found)} switches are named: no host is on {without}",
+                (
+                    f"{name} defines {defined} but lists {len(found)} switches, so none of its hosts is "
+                    f"connected to {without}"
+                ),
             )
 
 
@@ -124,7 +131,10 @@ def _queriers_at_rest(scenario: Scenario, names: Names, plan: Plan) -> Iterator[
                     continue
                 for settings, loc in settings_of(written, vlan, ("network", section, name)):
                     if settings.querier:
-                        message = f"snooping is off on {domain}, and with it the querier: write snooping: on"
+                        message = (
+                            f'the querier of {domain} does not run because snooping is off; set "snooping: '
+                            'on"'
+                        )
                         yield (*loc, "querier"), message
 
 
@@ -140,7 +150,9 @@ def _borrowed_addresses(network: Network, names: Names, plan: Plan) -> Iterator[
     for switch in plan.switches:
         querier = None if switch.is_bond else switch.behaviour[Dialect.IGMP].querier
         if querier is not None and (host := hosts.get(str(querier.address))) and switch.chassis in entries:
-            message = f"the querier of {switch.name} has the address of {host}, which ignores it"
+            message = (
+                f"the querier of {switch.name} uses the same address as {host}, so {host} ignores its queries"
+            )
             yield entries[switch.chassis], message
 
 
@@ -153,8 +165,9 @@ def _limits_without_effect(network: Network, names: Names, plan: Plan) -> Iterat
     for name, written in network.nodes.items():
         if written.igmp_max_memberships is not None and busy.isdisjoint(names.several.get(name, (name,))):
             message = (
-                f"{name} never joins more than one group with a socket: only the groups of one stream share "
-                "one, so write them as groups: 239.1.1.1-239.1.1.33"
+                f"igmp_max_memberships has no effect because no socket on {name} joins more than one group; "
+                'only the groups of one stream share a socket, so list them in one stream, as in "groups: '
+                '239.1.1.1-239.1.1.33"'
             )
             yield ("network", "nodes", name, "igmp_max_memberships"), message
 
@@ -194,7 +207,7 @@ def _of_igmp(
         if value is None or key in set_for_mld:
             continue
         if key == "snooping" and value != mld.snooping:
-            why = f"MLD snooping is {'on' if mld.snooping else 'off'} here"
+            why = f"MLD snooping is {'on' if mld.snooping else 'off'} on this switch"
         elif key != "snooping" and value is not False and only_6:
             why = _ONLY_6
         else:
@@ -206,7 +219,7 @@ def _under_mld(variant: LoadedVariant, settings: SwitchSettings, loc: Loc, key: 
     """Return the warning message for a switch setting. Compound values are abbreviated to "..."."""
     has_parts = isinstance(getattr(settings, key), QuerierTimes | tuple)
     value = "..." if has_parts else variant.text((*loc, key))
-    return f"{key} applies to IGMP only, and {why}; for MLD write mld: {{{key}: {value}}}"
+    return f'{key} applies only to IGMP, and {why}; for MLD, use "mld: {{{key}: {value}}}"'
 
 
 def _queriers(network: Network) -> Iterator[PlanWarning]:
@@ -218,13 +231,13 @@ def _queriers(network: Network) -> Iterator[PlanWarning]:
         for name, host in hosts.items():
             loc = ("network", section, name)
             if host.querier and "mld_querier" not in host.model_fields_set:
-                yield loc, f"{name} queries in IGMP only, and {_ONLY_6}; for MLD write mld_querier: on"
+                yield loc, f'{name} sends only IGMP queries, but {_ONLY_6}; for MLD, set "mld_querier: on"'
     for name, nodes in network.nodes.items():
         if nodes.igmp_version is not None and nodes.mld_version is None:
             place = ("network", "nodes", name, "igmp_version")
             yield (
                 place,
-                f"igmp_version applies to IGMP only, and {_ONLY_6}; for MLD write mld_version: 1 or 2",
+                f"igmp_version applies only to IGMP, and {_ONLY_6}; for MLD, set mld_version to 1 or 2",
             )
 
 
@@ -236,7 +249,7 @@ def _steps(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
             target = getattr(step, key)
             if target is not None and chassis_of(target) not in own:
                 instead = key.replace("querier", "mld_querier")
-                yield (*loc, key), f"{key} applies to IGMP only, and {_ONLY_6}; for MLD write {instead}"
+                yield (*loc, key), f"{key} applies only to IGMP, and {_ONLY_6}; for MLD, use {instead}"
         if step.set is None or step.set.mld is not None or chassis_of(step.set.switch) in own:
             continue
         for key in step.set.model_fields_set - {"switch"}:
@@ -244,14 +257,18 @@ def _steps(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
             yield (*place, key), _under_mld(variant, step.set, place, key, _ONLY_6)
 
 
-# --- what is expected --------------------------------------------------------------------------------------
+# --- expectations ------------------------------------------------------------------------------------------
 
 
 def _expectations(variant: LoadedVariant) -> Iterator[PlanWarning]:
     expected, traffic = variant.scenario.expect, variant.scenario.traffic
     if not expected:
-        example = f"; write expect: [{{deliver: {next(iter(traffic))}, result: all}}]" if traffic else ""
-        yield ("scenario",), f"nothing is expected, so no run can pass or fail{example}"
+        example = (
+            f'; add one, such as "expect: [{{deliver: {next(iter(traffic))}, result: all}}]"'
+            if traffic
+            else ""
+        )
+        yield ("scenario",), f"the scenario has no expectations, so a run can neither pass nor fail{example}"
     for index, one in enumerate(expected):
         loc: Loc = ("expect", index)
         match one:
@@ -267,10 +284,10 @@ def _expectations(variant: LoadedVariant) -> Iterator[PlanWarning]:
 
 def _every_share(bounds: Loss | Load, loc: Loc) -> Iterator[PlanWarning]:
     if not bounds.at_least and bounds.at_most in {None, 1.0}:
-        yield loc, "this can never fail: every share is from 0% to 100%"
+        yield loc, "this expectation can never fail, because its bounds allow any value from 0% to 100%"
 
 
-# --- how long it takes --------------------------------------------------------------------------------------
+# --- run time -----------------------------------------------------------------------------------------------
 
 
 def _real_time(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
@@ -288,7 +305,7 @@ def _real_time(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
     minutes = plan.duration_s / 60
     takes = f"{minutes:.0f} minute{'s' * (round(minutes) != 1)}"
     message = (
-        f"without speed a lab of this takes {takes} of real time; with speed: {speed} it takes "
+        f'no speed is set, so a lab run takes {takes} of real time; with "speed: {speed}" it takes '
         f"{seconds(round(plan.duration_s / speed, 1))}"
     )
     yield _longest(variant), message

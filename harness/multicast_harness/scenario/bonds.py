@@ -118,17 +118,23 @@ class Bond(Strict):
     def _says_what_its_mode_has(self) -> Self:
         for key, modes in _OF_ONE_MODE.items():
             if key in self.model_fields_set and self.mode not in modes:
-                raise ValueError(f"{key} is a setting of {', '.join(modes)}, and not of {self.mode}")
+                raise ValueError(
+                    f"{key} does not apply to bond mode {self.mode}; it is only valid for {', '.join(modes)}"
+                )
         switches = dict.fromkeys(text.partition(":")[0] for text in self.on)
         if self.is_one_port and len(switches) > 1:
             named = " and ".join(switches)
             raise ValueError(
-                f"a bond in mode {self.mode} ends at one switch (a stack is one), and not at {named}"
+                f"a bond in mode {self.mode} cannot connect to {named}: all member links must connect to "
+                "the same switch (a stack counts as one switch)"
             )
         return self
 
     @model_validator(mode="after")
     def _knows_its_primary(self) -> Self:
         if self.primary is not None and self._place(self.primary) < 0:
-            raise ValueError(f"primary is one of its cables: {', '.join(self.interfaces)}")
+            raise ValueError(
+                "primary does not identify exactly one member link of the bond; use one of: "
+                f"{', '.join(self.interfaces)}"
+            )
         return self

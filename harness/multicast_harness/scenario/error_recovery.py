@@ -52,7 +52,7 @@ Path = tuple[str | int, ...]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Doubts:
-    """What cannot be validated in a tree from which parts were removed.
+    """The validation gaps of a tree: the checks that are unreliable because invalid parts were removed.
 
     ``lost`` holds the kinds of name (device, stream, step) of which any may be missing. ``names`` holds
     specific names that are missing or expand to fewer items than they should. ``touched`` holds the sections
@@ -96,12 +96,12 @@ class Doubts:
 
 
 NO_NETWORK = Doubts(lost=frozenset({"device"}), touched=frozenset({"network"}))
-"""The doubts for a scenario whose topology could not be read."""
+"""The validation gaps of a scenario whose topology could not be read."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Remains:
-    """A structurally valid scenario, its tree, and what cannot be validated in it."""
+    """A structurally valid scenario, its tree, and the parts of it that cannot be validated."""
 
     scenario: Scenario
     tree: Mapping
@@ -165,7 +165,7 @@ def _repaired(tree: Mapping, repair: _Repair) -> Mapping:
     except (KeyError, IndexError):  # already removed with an enclosing part
         return tree
     if not isinstance(rest, Mapping):
-        raise AssertionError("a mapping stays a mapping")
+        raise AssertionError("expected the transformed tree to be a mapping")
     return rest
 
 
@@ -189,7 +189,7 @@ def _with(node: Node, path: Path, put: tuple[str, str]) -> Node:
 
 
 def doubts_of(tree: Mapping) -> Doubts:
-    """Return the doubts caused by errors in a base tree, which is allowed to lack required keys."""
+    """Return the validation gaps caused by errors in a base tree, which may lack required keys."""
     doubts = Doubts()
     try:
         Scenario.model_validate(to_data(tree))
@@ -202,7 +202,7 @@ def doubts_of(tree: Mapping) -> Doubts:
 
 
 def doubts_without(tree: Mapping, path: Path) -> Doubts:
-    """Return the doubts caused by removing or replacing the part of a tree at ``path``."""
+    """Return the validation gaps caused by removing or replacing the part of a tree at ``path``."""
     doubts = Doubts()
     match path:
         case ("network" | "topology" | "traffic" | "timeline" as section, *below) if not below:
@@ -243,7 +243,7 @@ def _in_network(tree: Mapping, below: Path) -> Doubts:
 
 
 def _in_step(step: Node | None, below: Path) -> Doubts:
-    """Return the doubts for a damaged step. If its name is unreadable, any step name may be missing."""
+    """Return the validation gaps for an invalid step. If its name is invalid, any name may be missing."""
     touched = frozenset({"timeline"})
     name = step.get("name") if isinstance(step, Mapping) else None
     match below:
@@ -260,7 +260,7 @@ def _in_step(step: Node | None, below: Path) -> Doubts:
 
 
 def _of_unknown(tree: Mapping, name: str) -> Doubts:
-    """Return the doubts for an unknown top-level key, which may be a misspelling of any missing section."""
+    """Return the validation gaps for an unknown top-level key, which may be a misspelt section name."""
     node = tree.get(name)
     absent = {section for section in _KINDS if tree.get(section) is None}
     if not absent >= {"network", "topology"} and not closest(name, absent & {"network", "topology"}):

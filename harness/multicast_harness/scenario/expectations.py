@@ -38,9 +38,9 @@ def check_bounds(at_least: float | None, at_most: float | None) -> None:
     Raises ValueError with a user-facing message.
     """
     if at_least is None and at_most is None:
-        raise ValueError('write "at_most: 1%" or "at_least: 99%", or both')
+        raise ValueError('no bound is given; add "at_most: 1%", "at_least: 99%" or both')
     if at_least is not None and at_most is not None and at_least > at_most:
-        raise ValueError("at_least is more than at_most: no share is both")
+        raise ValueError("at_least must not be greater than at_most")
 
 
 class Loss(Strict):
@@ -82,9 +82,9 @@ def _read_outcome(value: Any) -> Any:
     if isinstance(value, str) and value in set(Outcome):
         return value
     hint = closest(value, set(Outcome)) if isinstance(value, str) else ""
-    given = f'"{value}"' if isinstance(value, str | int | float) else "this"
+    given = f'"{value}"' if isinstance(value, str | int | float) else "this value"
     results = "all, none, {loss: {at_most: 1%}} or {matrix: {n1: all}}"
-    msg = f"{given} is not a result: write {results}{hint}"
+    msg = f"{given} is not a valid result; use {results}{hint}"
     raise ValueError(msg)
 
 
@@ -108,14 +108,14 @@ _SENDERS = 'The senders whose datagrams are checked. "all" means every sender of
 
 
 class Window(Strict):
-    """When an expectation holds; ``after``, which reads better with a step's name, means ``from``."""
+    """The time window of an expectation. ``after`` is an alias of ``from`` for use with step names."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "at": "an expectation of delivery has a window: from and until",
-        "loss": "write result: {loss: {at_most: 1%}}",
-        "matrix": "write result: {matrix: {n1: all}}",
-        "from_": "write from",
-        "receivers": "write to",
+        "at": 'a delivery expectation covers a time window, so use "from" and "until"',
+        "loss": 'use "result: {loss: {at_most: 1%}}" instead',
+        "matrix": 'use "result: {matrix: {n1: all}}" instead',
+        "from_": 'use "from" instead',
+        "receivers": 'use "to" instead',
     }
 
     from_: MomentText | None = Field(
@@ -139,7 +139,7 @@ class Window(Strict):
     @model_validator(mode="after")
     def _opens_once(self) -> Self:
         if self.from_ is not None and self.after is not None:
-            raise ValueError('"from" and "after" say the same thing: keep one')
+            raise ValueError('"after" is an alias of "from"; use only one of them')
         return self
 
 
@@ -171,7 +171,7 @@ class Stops(Window):
     to: Audience = Field(("members",), description=_TO)
     senders: Who = Field(("all",), description=_SENDERS)
     between: Between = Field(
-        description="The last datagram that is delivered must be due between these two times."
+        description="The last datagram that is delivered must have been sent between these two times."
     )
 
 
@@ -190,15 +190,15 @@ class Heals(Window):
     senders: Who = Field(("all",), description=_SENDERS)
     within: Duration = Field(
         description=(
-            "The time allowed for recovery, from the start of the window. Every datagram that is due "
-            "later must be delivered."
+            "The time allowed for recovery, from the start of the window. Every datagram that is sent later "
+            "must be delivered."
         )
     )
 
     @model_validator(mode="after")
     def _begins(self) -> Self:
         if self.opens is None:
-            raise ValueError('missing key "after": the moment from which healing counts')
+            raise ValueError('missing key "after", which sets the time from which recovery is measured')
         return self
 
 
@@ -207,8 +207,8 @@ class Silence(Window):
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **Window.elsewhere,
-        "result": "for a silence write at_most: 2s",
-        "node": "write to",
+        "result": 'a silence expectation takes bounds, such as "at_most: 2s"',
+        "node": 'use "to" instead',
     }
 
     silence: Name = Field(description="The name of the stream or mesh.")
@@ -226,14 +226,14 @@ class Silence(Window):
     @model_validator(mode="after")
     def _bounded(self) -> Self:
         if self.at_least is None and self.at_most is None:
-            raise ValueError('write "at_most: 2s" or "at_least: 10s", or both')
+            raise ValueError('no bound is given; add "at_most: 2s", "at_least: 10s" or both')
         if self.at_least is not None and self.at_most is not None and self.at_least > self.at_most:
-            raise ValueError("at_least is more than at_most: no time is both")
+            raise ValueError("at_least must not be greater than at_most")
         return self
 
 
 class Load(Window):
-    """Expect bounds on the traffic that reaches non-members, as a percentage of all that other nodes sent."""
+    """Expect bounds on the percentage of other nodes' traffic that reaches non-members."""
 
     load: Audience = Field(description="The nodes to check: non-members, router-ports, members, or names.")
     stream: Name | None = Field(None, description="The stream to check. Defaults to all streams combined.")
@@ -277,7 +277,7 @@ class SwitchState(Strict):
     def _judges_something(self) -> Self:
         judged = (self.groups, self.router_ports, self.querier, self.mld_router_ports, self.mld_querier)
         if all(one is None for one in judged):
-            raise ValueError("nothing to judge: write groups, router_ports or querier")
+            raise ValueError("this expectation checks nothing; add groups, router_ports or querier")
         return self
 
 
@@ -285,8 +285,8 @@ class RouterState(Strict):
     """The querier that a router, or a node with a querier, is expected to recognise at a given time."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "router_ports": "a switch has them: write switch",
-        "groups": "a switch has them: write switch",
+        "router_ports": 'router ports can only be checked on a switch, so use "switch" instead of "router"',
+        "groups": 'group tables can only be checked on a switch, so use "switch" instead of "router"',
     }
 
     router: DeviceName = Field(description="A router, or a node that has a querier.")
@@ -305,7 +305,7 @@ class RouterState(Strict):
     @model_validator(mode="after")
     def _judges_something(self) -> Self:
         if self.querier is None and self.mld_querier is None:
-            raise ValueError("nothing to judge: write querier or mld_querier")
+            raise ValueError("this expectation checks nothing; add querier or mld_querier")
         return self
 
 
@@ -334,9 +334,9 @@ class Bounds(Strict):
     @model_validator(mode="after")
     def _bounded(self) -> Self:
         if self.at_least is None and self.at_most is None:
-            raise ValueError('write a number, or "at_most: 3" or "at_least: 1", or both')
+            raise ValueError('no bound is given; use a number, or add "at_most: 3", "at_least: 1" or both')
         if self.at_least is not None and self.at_most is not None and self.at_least > self.at_most:
-            raise ValueError("at_least is more than at_most: no number is both")
+            raise ValueError("at_least must not be greater than at_most")
         return self
 
 
@@ -349,10 +349,10 @@ class Queries(Window):
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **Window.elsewhere,
-        "at": "queries are counted in a window: from and until",
-        "to": "write the hosts under queries",
-        "senders": "write source",
-        "result": "write count: 0, or count: {at_least: 2}",
+        "at": 'queries are counted over a time window, so use "from" and "until"',
+        "to": 'list the receiving hosts under "queries" instead',
+        "senders": 'use "source" instead',
+        "result": 'use "count: 0" or "count: {at_least: 2}" instead',
     }
 
     queries: Who = Field(
@@ -384,9 +384,11 @@ class Queries(Window):
     def _speaks_one_protocol(self) -> Self:
         dialect = self.dialect
         if self.group is not None and not dialect.speaks(self.group):
-            raise ValueError(f"{self.group} is no group of {dialect.name}")
+            raise ValueError(
+                f"{self.group} is an IPv{self.group.version} group, so it cannot be used with {dialect.name}"
+            )
         if self.version is not None and self.version > dialect.records_version:
-            raise ValueError(f"{dialect.name} has no version {self.version}")
+            raise ValueError(f"{dialect.name} version {self.version} does not exist")
         return self
 
 
@@ -394,13 +396,13 @@ class Reports(Strict):
     """The expected final statistics of a probe tool, as reported by the ``to`` nodes about ``senders``."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "result": "for the report of a tool write loss: {at_most: 1%}",
-        "from": "the report of a tool covers all of its run; set start and stop under traffic",
-        "from_": "the report of a tool covers all of its run; set start and stop under traffic",
-        "after": "the report of a tool covers all of its run; set start and stop under traffic",
-        "until": "the report of a tool covers all of its run; set start and stop under traffic",
-        "between": "write last: [250s, 270s]",
-        "status": "write exit",
+        "result": 'to check a tool\'s report, use a key such as "loss: {at_most: 1%}"',
+        "from": 'a tool\'s report covers its whole run, so set "start" and "stop" under "traffic" instead',
+        "from_": 'a tool\'s report covers its whole run, so set "start" and "stop" under "traffic" instead',
+        "after": 'a tool\'s report covers its whole run, so set "start" and "stop" under "traffic" instead',
+        "until": 'a tool\'s report covers its whole run, so set "start" and "stop" under "traffic" instead',
+        "between": 'use "last: [250s, 270s]" instead',
+        "status": 'use "exit" instead',
     }
 
     reports: Name = Field(description="The name of the tool, as defined under traffic.")
@@ -436,7 +438,9 @@ class Reports(Strict):
     def _judges_something(self) -> Self:
         judged = (self.loss, self.duplicates, self.first, self.last, self.distance, self.size, self.exit)
         if all(one is None for one in judged):
-            raise ValueError("nothing to judge: write loss, first, last, distance, size, duplicates or exit")
+            raise ValueError(
+                "this expectation checks nothing; add loss, first, last, distance, size, duplicates or exit"
+            )
         return self
 
 
@@ -444,8 +448,8 @@ class ClusterState(Strict):
     """The expected ring membership and quorum of a cluster at a given time."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "members": "it is ring: whole, split, or the members that each node sees",
-        "deliver": "what its messages lose stands in an expectation of its own: reports: the cluster",
+        "members": 'use "ring" instead, with whole, split, or the members that each node sees',
+        "deliver": 'to check message loss, add a separate "reports" expectation for the cluster',
     }
 
     cluster: Name = Field(description="The name of the cluster, as defined under traffic.")
@@ -468,9 +472,9 @@ class ClusterState(Strict):
     @model_validator(mode="after")
     def _judges_something(self) -> Self:
         if self.ring is None and self.quorate is None and self.new_rings is None:
-            raise ValueError("nothing to judge: write ring, quorate or new_rings")
+            raise ValueError("this expectation checks nothing; add ring, quorate or new_rings")
         if (self.since is None) is not (self.new_rings is None):
-            raise ValueError("since and new_rings go together")
+            raise ValueError('"since" and "new_rings" must be used together')
         return self
 
 
@@ -478,9 +482,9 @@ class Found(Strict):
     """The peers that the nodes of a cluster are expected to discover within a given time of starting."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "at": "it is within: 5s, from the start of the node",
-        "to": "write by",
-        "senders": "write others",
+        "at": 'use "within: 5s" instead, which is measured from the time that the node starts',
+        "to": 'use "by" instead',
+        "senders": 'use "others" instead',
     }
 
     found: Name = Field(description="The name of the cluster, as defined under traffic.")

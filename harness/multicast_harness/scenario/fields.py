@@ -96,7 +96,7 @@ Length = Annotated[
 
 
 class Moment(BaseModel):
-    """A point of the scenario's time: seconds from its start, or from a named step of its timeline."""
+    """A scenario time, as an offset in seconds from the start or from a named timeline step."""
 
     model_config = ConfigDict(frozen=True, extra="forbid")
 
@@ -239,6 +239,6 @@ Audience = Annotated[
         {**_ONE_OR_MORE, "examples": ["members", "non-members", "router-ports", "n1", ["n1", "n2"]]}
     ),
 ]
-"""("members",), ("non-members",), ("router-ports",) or names of nodes and routers."""
+"""Either "members", "non-members" or "router-ports" as a single item, or the names of nodes and routers."""
 SeenQuerier = Annotated[IPv4Address | Literal["none"], BeforeValidator(parse_seen_querier)]
 Parameter = Annotated[Any, WithJsonSchema({"type": ["string", "number", "boolean"]})]

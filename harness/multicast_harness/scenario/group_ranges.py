@@ -15,14 +15,17 @@ def bounds(text: str) -> tuple[Address, Address]:
     try:
         found: IPv4Network | IPv6Network = ip_network(text, strict=False)
     except ValueError as error:
-        msg = f'"{text}" is no group: write 239.192.3.20, or 239.192.0.0/16 for all that begin so'
+        msg = (
+            f'"{text}" is not a multicast group or prefix; use a group such as 239.192.3.20 or a prefix '
+            "such as 239.192.0.0/16"
+        )
         raise ValueError(msg) from error
     first, last = found[0], found[-1]
     if "/" in text and str(first) != text.partition("/")[0]:
-        msg = f'"{text}" begins within its groups: did you mean {found}?'
+        msg = f'the prefix "{text}" has host bits set; did you mean {found}?'
         raise ValueError(msg)
     if not (first.is_multicast and last.is_multicast):
-        msg = f"{text} are not multicast groups alone: those are 224.0.0.0/4, and of IPv6 ff00::/8"
+        msg = f"{text} is not entirely within the multicast range (224.0.0.0/4 for IPv4, ff00::/8 for IPv6)"
         raise ValueError(msg)
     return first, last
 

@@ -11,7 +11,7 @@ from multicast_harness.scenario.values import parse_group
 
 MOST_GROUPS = 256
 """The limit per stream. Each group needs a socket on every receiver and an entry in every switch."""
-_EXAMPLE = "write groups: 239.1.1.1-239.1.1.33, or a list of groups"
+_EXAMPLE = "expected a range of groups such as 239.1.1.1-239.1.1.33, or a list of groups"
 _DASHES = str.maketrans("\u2013\u2212", "--")
 """Converts the dashes that word processors substitute for a hyphen."""
 
@@ -26,16 +26,20 @@ def parse_groups(value: Any) -> tuple[Address, ...]:
         first, last = _ends(part)
         count = int(last) - int(first) + 1
         if len(found) + count > MOST_GROUPS:
-            msg = f"{len(found) + count} groups are too many for one stream: it may have {MOST_GROUPS}"
+            msg = (
+                f"too many groups for one stream: got {len(found) + count}, but the maximum is {MOST_GROUPS}"
+            )
             raise ValueError(msg)
         found += [parse_group(str(first + step)) for step in range(count)]
     if not found:
         raise ValueError(_EXAMPLE)
     if any(group.version != found[0].version for group in found):
-        raise ValueError("these groups are of IPv4 and of IPv6: write a stream for each of the two")
+        raise ValueError(
+            "a stream cannot mix IPv4 and IPv6 groups; define a separate stream for each IP version"
+        )
     twice = next((group for index, group in enumerate(found) if group in found[:index]), None)
     if twice is not None:
-        msg = f"{twice} stands here twice"
+        msg = f"the group {twice} is listed twice"
         raise ValueError(msg)
     return tuple(found)
 
@@ -46,10 +50,10 @@ def _ends(part: Any) -> tuple[Address, Address]:
     begins = parse_group(first.strip())
     ends = parse_group(last.strip()) if dash else begins
     if begins.version != ends.version:
-        msg = f"{begins} and {ends} are of different IP versions"
+        msg = f"a group range cannot mix IP versions, but it starts at {begins} and ends at {ends}"
         raise ValueError(msg)
     if int(ends) < int(begins):
-        msg = f"{begins} is after {ends}: write the lower group first"
+        msg = f"the group range is reversed: {begins} is higher than {ends}; put the lower group first"
         raise ValueError(msg)
     return begins, ends
 

@@ -81,13 +81,13 @@ class EmulatedHost(Strict):
         answers = {"extra_delay", "ignores_queries"}
         for off, idle in (("reports", silent | answers), ("answers_queries", answers)):
             if not getattr(self, off) and (found := sorted(idle & self.model_fields_set)):
-                message = f"with {off}: off, {' and '.join(found)} would change nothing"
+                message = f'setting {" and ".join(found)} has no effect with "{off}: off"'
                 raise ValueError(message)
         return self
 
 
 class ForgedPacket(Strict):
-    """What all forged packets have. Left out, all is as if the node itself had sent it."""
+    """The settings common to all forged packets. Omitted settings default to the node's own values."""
 
     source: AnyAddress | None = Field(
         None, description="The source IP address. Defaults to the node's address."
@@ -109,7 +109,9 @@ class ForgedPacket(Strict):
         named = tuple(self.addresses())
         for address in named[1:]:
             if address.version != named[0].version:
-                message = f"{named[0]} and {address} are addresses of different IP versions"
+                message = (
+                    f"a packet cannot mix IPv4 and IPv6 addresses, but this one has {named[0]} and {address}"
+                )
                 raise ValueError(message)
         return self
 
@@ -123,7 +125,7 @@ class ForgedHello(ForgedPacket):
 
 
 class ForgedFrame(ForgedPacket):
-    """What all forged messages of IGMP and MLD have."""
+    """The settings common to all forged IGMP and MLD messages."""
 
     destination: AnyAddress | None = Field(
         None, description="The destination address. Defaults to the address that the RFCs specify."
@@ -157,7 +159,7 @@ class ForgedFrame(ForgedPacket):
     @model_validator(mode="after")
     def _version_is_there(self) -> Self:
         if self.spoken_version > self.dialect.records_version:
-            message = f"there is no version {self.version} of {self.dialect.name}"
+            message = f"{self.dialect.name} version {self.version} does not exist"
             raise ValueError(message)
         return self
 
@@ -197,14 +199,14 @@ class ForgedQuery(ForgedFrame):
     def _version_has_it(self) -> Self:
         for address in self.addresses():
             if not self.dialect.speaks(address):
-                other = f"{self.dialect.name} is for IPv{10 - address.version}"
-                message = f"{address} is an IPv{address.version} address, and {other}"
+                other = f"{self.dialect.name} requires IPv{10 - address.version}"
+                message = f"{address} is an IPv{address.version} address, but {other}"
                 raise ValueError(message)
         if self.sources and not (self.has_records and self.group is not None):
-            message = f"a query with sources needs version {self.dialect.records_version} and a group"
+            message = f"a query with sources requires version {self.dialect.records_version} and a group"
             raise ValueError(message)
         if self.group is not None and self.spoken_version < self.dialect.leaves_version:
-            raise ValueError("a query of version 1 is always general: leave the group out")
+            raise ValueError("IGMPv1 has no group-specific queries; remove the group")
         return self
 
 
@@ -225,7 +227,7 @@ class ForgedReport(ForgedFrame):
     @model_validator(mode="after")
     def _version_has_it(self) -> Self:
         if self.sources and not self.has_records:
-            message = f"only reports of version {self.dialect.records_version} have sources"
+            message = f"a report with sources requires version {self.dialect.records_version}"
             raise ValueError(message)
         return self
 
@@ -243,7 +245,7 @@ class ForgedLeave(ForgedFrame):
     @model_validator(mode="after")
     def _version_has_it(self) -> Self:
         if self.spoken_version < self.dialect.leaves_version:
-            raise ValueError("IGMPv1 has no leave")
+            raise ValueError("IGMPv1 has no leave message")
         return self
 
 
@@ -285,13 +287,18 @@ class Forge(Strict):
     def _is_whole(self) -> Self:
         found = [key for key in MESSAGES if getattr(self, key) is not None]
         if len(found) != 1:
-            have = f"a step sends one packet, not {' and '.join(found)}; " if found else ""
+            problem = (
+                f"a forge step sends exactly one packet, but this step has {' and '.join(found)}"
+                if found
+                else "this forge step specifies no packet"
+            )
             message = (
-                f"{have}write what is sent: query: {{}}, report, leave (with a group) or pim_hello: {{}}"
+                f'{problem}; specify one of "query: {{}}", "report" (with a group), "leave" (with a group) '
+                f'or "pim_hello: {{}}"'
             )
             raise ValueError(message)
         if (self.every is None) is not (self.times is None and self.until is None):
-            raise ValueError("to repeat a packet write every, and either times or until")
+            raise ValueError('incomplete repetition: "every" must be combined with either "times" or "until"')
         if self.times is not None and self.until is not None:
-            raise ValueError("times and until both say when it ends: write one of them")
+            raise ValueError('"times" and "until" both limit the repetition; use only one of them')
         return self

@@ -30,7 +30,7 @@ class Only(StrEnum):
 
 
 class Frames(Strict):
-    """Which frames. Broadcasts, such as ARP requests, are neither multicast nor unicast."""
+    """A filter that selects frames. Broadcasts, such as ARP requests, are neither multicast nor unicast."""
 
     only: Only | None = Field(
         None,
@@ -45,7 +45,7 @@ class Frames(Strict):
 
 
 class Impairment(Frames):
-    """What a cable does to frames; several effects of one impairment hold together, losses first."""
+    """A link impairment. If it has several effects, all of them apply, starting with loss."""
 
     loss: Share | None = Field(
         None, description="The percentage of frames that are dropped at random. 100% drops all frames."
@@ -67,11 +67,11 @@ class Impairment(Frames):
     @model_validator(mode="after")
     def _does_something(self) -> Self:
         if not any((self.loss, self.delay, self.jitter, self.duplicate, self.rate)):
-            raise ValueError("nothing is impaired: write loss, delay, jitter, duplicate or rate")
+            raise ValueError("this impairment has no effect; add loss, delay, jitter, duplicate or rate")
         if self.jitter is not None and (self.delay is None or self.jitter > self.delay):
-            raise ValueError("jitter needs a delay that is at least as long")
+            raise ValueError("jitter requires a delay that is at least as long as the jitter")
         if self.queue is not None and self.rate is None:
-            raise ValueError("a queue needs a rate")
+            raise ValueError('"queue" requires "rate"')
         return self
 
 
@@ -94,13 +94,14 @@ CableImpairments = Annotated[
 
 
 class CableDirection(Strict):
-    """A cable, one way (``from``, ``to``) or both (``between``).
+    """One direction of a link (``from`` and ``to``), or both directions (``between``).
 
-    Both ends are neighbours: a node and its switch, or two switches.
+    The ends must be directly connected: a node and its switch, or two switches.
     """
 
     elsewhere: ClassVar[Mapping[str, str]] = dict.fromkeys(
-        ("link", "node", "switch", "port"), "a cable is named by both ends: between: [n1, sw1]"
+        ("link", "node", "switch", "port"),
+        'identify the link by both of its ends, such as "between: [n1, sw1]"',
     )
 
     between: Pair | None = Field(None, description="The two ends of the link. Selects both directions.")
@@ -113,14 +114,20 @@ class CableDirection(Strict):
     @classmethod
     def _has_keys(cls, value: Any) -> Any:
         if isinstance(value, str | list):
-            raise ValueError('write "{between: [n1, sw1]}" for both ways, or "{from: n1, to: sw1}" for one')
+            raise ValueError(
+                'expected a mapping: use "{between: [n1, sw1]}" for both directions, or "{from: n1, to: '
+                'sw1}" for one direction'
+            )
         return value
 
     @model_validator(mode="after")
     def _one_way_or_both(self) -> Self:
         ends = (self.from_, self.to)
         if (self.between is None) == (ends == (None, None)) or (self.between is None and None in ends):
-            raise ValueError('write "between: [a, b]" for both ways, or "from: a" and "to: b" for one')
+            raise ValueError(
+                'the link direction is missing or ambiguous; use either "between: [a, b]" for both '
+                'directions, or "from: a" and "to: b" for one direction'
+            )
         return self
 
 
@@ -135,7 +142,9 @@ class Impair(CableDirection, Impairment):
 class Flap(Strict):
     """A link flap: the link is down for ``down`` and then up for ``up``, repeated ``times`` times."""
 
-    elsewhere: ClassVar[Mapping[str, str]] = {"between": "a link goes down as a whole: link: [n1, sw1]"}
+    elsewhere: ClassVar[Mapping[str, str]] = {
+        "between": 'a flap always affects both directions, so use "link: [n1, sw1]"'
+    }
 
     link: CableName = Field(description="The link, given as a node, a port (sw1:p3) or two switches.")
     down: Length = Field(description="How long the link stays down in each cycle.")

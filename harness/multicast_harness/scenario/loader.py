@@ -118,7 +118,7 @@ def examine(path: Path) -> tuple[LoadedFile, tuple[Problem, ...]]:
     tree = read(path)
     if not isinstance(tree, Mapping):
         raise ScenarioError(
-            (tree.where.problem("a scenario consists of keys and values, such as scenario: title"),)
+            (tree.where.problem('a scenario file must be a mapping with keys such as "scenario: title"'),)
         )
     problems: list[Problem] = []
     variants: list[LoadedVariant] = []
@@ -175,21 +175,21 @@ def files(paths: Iterable[Path]) -> tuple[Path, ...]:
         elif path.exists():
             found[path.absolute()] = path
         else:
-            problems.append(Problem(file=path, line=1, column=1, message="there is no such file or folder"))
+            problems.append(Problem(file=path, line=1, column=1, message="no such file or folder"))
     if problems:
         raise ScenarioError(tuple(problems))
     return tuple(sorted(found.values()))
 
 
 def _merged(tree: Mapping, problems: list[Problem]) -> list[tuple[str, Mapping, Doubts | None]]:
-    """Return each variant's name, its tree before topology expansion, and its doubts if incomplete."""
+    """Return each variant's name, its tree before topology expansion, and any validation gaps."""
     base = _without(tree, frozenset({"variants"}))
     variants = tree.get("variants")
     if variants is None or (isinstance(variants, Scalar) and variants.value is None):
         return [(BASE, base, None)]
     if not isinstance(variants, Mapping):
         problems.append(
-            variants.where.problem("variants is a list of names, each with what that variant changes")
+            variants.where.problem('"variants" must be a mapping from each variant\'s name to its changes')
         )
         return [(BASE, base, _anything(base))]
     if not variants.entries:
@@ -207,12 +207,12 @@ def _merged(tree: Mapping, problems: list[Problem]) -> list[tuple[str, Mapping, 
 def _over(base: Mapping, change: Node) -> Mapping:
     result = merge(base, _normal(change), append=APPENDED)
     if not isinstance(result, Mapping):
-        raise AssertionError("a mapping merged over a mapping is one")
+        raise AssertionError("expected the result of merging two mappings to be a mapping")
     return result
 
 
 def _doubts_of_change(base: Mapping, change: Node, wrong: tuple[str, ...]) -> Doubts:
-    """Return what cannot be validated in a variant once its invalid keys are removed."""
+    """Return the parts of a variant that cannot be validated once its invalid keys are removed."""
     if not isinstance(change, Mapping):
         return _anything(base)
     doubts = Doubts()
@@ -222,7 +222,7 @@ def _doubts_of_change(base: Mapping, change: Node, wrong: tuple[str, ...]) -> Do
 
 
 def _anything(tree: Mapping) -> Doubts:
-    """Return the doubts for a variant that could have added to any section."""
+    """Return the validation gaps for a variant that could have added to any section."""
     doubts = Doubts()
     for section in ("network", "traffic", "timeline"):
         doubts |= doubts_without(tree, (section,))
@@ -235,7 +235,7 @@ def _misnamed(key: Scalar) -> tuple[Problem, ...]:
         return ()
     return (
         key.where.problem(
-            f'"{key.text}" is not a name: use letters, digits, - and _, and begin with a letter'
+            f'"{key.text}" is not a valid name; start with a letter and use only letters, digits, "-" and "_"'
         ),
     )
 
@@ -323,7 +323,7 @@ def _own_profiles(
             file = path.parent / written
             if "\0" in written or not file.is_file():
                 place = find(tree, ("network", section, name, "profile"))
-                problems.append(place.problem(f'there is no file "{written}"'))
+                problems.append(place.problem(f'the profile file "{written}" does not exist'))
                 continue
             try:
                 found[written] = read_profile(topology.as_seen(file))
@@ -377,6 +377,6 @@ def _without(tree: Mapping, names: frozenset[str]) -> Mapping:
     """Return the tree without the given top-level keys, and with its topology in the long form."""
     normal = _normal(tree)
     if not isinstance(normal, Mapping):
-        raise AssertionError("a mapping stays a mapping")
+        raise AssertionError("expected the transformed tree to be a mapping")
     entries = tuple((key, value) for key, value in normal.entries if key.text not in names)
     return Mapping(entries=entries, where=tree.where)

@@ -77,29 +77,31 @@ class Firewall(Strict):
     @model_validator(mode="after")
     def _has_rules(self) -> Self:
         if not any((self.iptables, self.ip6tables, self.nft)):
-            raise ValueError("this firewall has no rules: write some under iptables, ip6tables or nft")
+            raise ValueError("this firewall has no rules; add rules under iptables, ip6tables or nft")
         return self
 
 
 _PORT_MTU = "The MTU of the switch port, which silently drops larger packets. Defaults to the switch's MTU."
-_STARTS = "The power-on time, if later than the start. The device joins, sends and queries from then on."
+_STARTS = (
+    "The power-on time of a device that starts late. Until then, it does not join groups, send or query."
+)
 _IMPAIR = "One impairment, or a list of impairments, that applies to the link from the start."
 _CURES = {
-    "igmp_version": "write version under host",
-    "mld_version": "write mld_version under host",
-    "querier": "give the querier to another node",
-    "mld_querier": "give the querier to another node",
-    "firewall": "what the host hears does not pass the rules; choose one of the two",
+    "igmp_version": 'set "version" under "host" instead',
+    "mld_version": 'set "mld_version" under "host" instead',
+    "querier": "move the querier to another node",
+    "mld_querier": "move the querier to another node",
+    "firewall": 'firewall rules do not apply to an emulated host, so remove either "firewall" or "host"',
 }
 
 
 _OF_A_CABLE = {
-    key: f"write it under impair: {{{key}: ...}}" for key in ("loss", "delay", "jitter", "duplicate", "rate")
+    key: f'use "impair: {{{key}: ...}}" instead' for key in ("loss", "delay", "jitter", "duplicate", "rate")
 }
 
 
 class Plugged(Strict):
-    """What an interface of a node may have of its own."""
+    """The settings that can differ between the interfaces of a node."""
 
     bond: Bond | None = Field(
         None,
@@ -131,7 +133,8 @@ class Plugged(Strict):
     def _a_bond_has_several_cables(self) -> Self:
         if self.bond is not None and self.port == "down":
             raise ValueError(
-                "a bond has several cables: pull those that are not connected, with link_down at 0s"
+                '"port: down" cannot be used with a bond; take individual member links down with a '
+                "link_down step at 0s"
             )
         return self
 
@@ -140,7 +143,9 @@ def _plugged_in(on: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
     """Validate an interface's ``on``, which is required unless the interface has a bond."""
     bond = info.data.get("bond", ...)
     if on and isinstance(bond, Bond):
-        raise ValueError("the cables of a bond end where its own on says: write it there alone")
+        raise ValueError(
+            'an interface with a bond cannot also have "on"; list the switches only under the bond\'s "on"'
+        )
     if not on and bond is None:
         raise PydanticCustomError("missing", "Field required")
     return on
@@ -174,17 +179,19 @@ def _check_nics(entry: Nodes | Router) -> None:
     """Raise ValueError if an entry with ``nics`` sets a per-interface key at its top level."""
     for key in ("on", *Plugged.model_fields):
         if key in entry.model_fields_set:
-            raise ValueError(f"with nics each interface has its own {key}: write it there")
+            raise ValueError(
+                f'"{key}" cannot be set on a device that has "nics"; set it on each interface instead'
+            )
 
 
 class Nodes(Plugged):
     """A node, or ``count`` identical nodes. For example, n with count 8 creates n1 to n8."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "mld": "it belongs to a switch; for a node write mld_version",
-        "snooping": "it belongs to a switch",
-        "vlans": "its port is in one VLAN: write vlan: 10",
-        "profile": "it belongs to a switch",
+        "mld": '"mld" is a switch setting; for a node, use "mld_version"',
+        "snooping": "this setting belongs on a switch, not on a node",
+        "vlans": 'a node\'s port belongs to a single VLAN, so use "vlan: 10"',
+        "profile": "this setting belongs on a switch, not on a node",
     } | _OF_A_CABLE
 
     count: Count | None = Field(
@@ -271,22 +278,26 @@ class Nodes(Plugged):
         if self.nics is None:
             for key in ("default_route", "rp_filter"):
                 if getattr(self, key) is not None:
-                    message = f"{key} says something of a node with several interfaces: write those as nics"
+                    message = (
+                        f'"{key}" only applies to a node with several interfaces; define the interfaces '
+                        'under "nics"'
+                    )
                     raise ValueError(message)
             return self
         _check_nics(self)
         if self.default_route is not None and self.default_route not in self.nics:
-            message = f"default_route is one of its interfaces: {', '.join(self.nics)}"
+            message = f"default_route must be one of the node's interfaces: {', '.join(self.nics)}"
             raise ValueError(message)
         return self
 
     @model_validator(mode="after")
     def _one_speaks_igmp(self) -> Self:
         """Reject kernel settings on a node whose emulated host replaces the kernel."""
-        for key, cure in _CURES.items():
+        for key, hint in _CURES.items():
             if self.host is not None and getattr(self, key) is not None:
                 message = (
-                    f"{key} is a setting of the kernel, which with host speaks neither IGMP nor MLD: {cure}"
+                    f'"{key}" cannot be combined with "host", which replaces the kernel\'s IGMP and MLD; '
+                    f"{hint}"
                 )
                 raise ValueError(message)
         return self
@@ -299,9 +310,9 @@ class Router(Strict):
     """
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "count": "write an entry for each router",
-        "mld": "for a router write mld_querier",
-        "vlans": "its port is in one VLAN: write vlan: 10",
+        "count": "define each router in a separate entry",
+        "mld": 'for a router, use "mld_querier"',
+        "vlans": 'a router\'s port belongs to a single VLAN, so use "vlan: 10"',
     } | _OF_A_CABLE
 
     nics: dict[NicName, RouterNic] | None = Field(
@@ -350,13 +361,17 @@ class Router(Strict):
     def _routes_between_interfaces(self) -> Self:
         if self.nics is None:
             if self.routes:
-                raise ValueError("routes lead from one interface to another: write those as nics")
+                raise ValueError(
+                    '"routes" requires a router with several interfaces; define the interfaces under "nics"'
+                )
             return self
         _check_nics(self)
         for route in self.routes if isinstance(self.routes, tuple) else ():
             for name in (*route.from_, *route.to):
                 if name not in self.nics:
-                    raise ValueError(f'routes: "{name}" is none of its interfaces: {", ".join(self.nics)}')
+                    raise ValueError(
+                        f'routes: the router has no interface "{name}"; available: {", ".join(self.nics)}'
+                    )
         return self
 
 
@@ -392,7 +407,10 @@ class Link(Strict):
     @model_validator(mode="after")
     def _access_or_trunk(self) -> Self:
         if self.vlan is not None and self.vlans is not None:
-            raise ValueError("vlan makes an access link and vlans a trunk: write one of them")
+            raise ValueError(
+                'a link cannot have both "vlan" and "vlans"; use "vlan" for an access link or "vlans" for a '
+                "trunk"
+            )
         return self
 
 
@@ -468,8 +486,11 @@ class Network(Strict):
     @model_validator(mode="after")
     def _has_room_for_vxlans(self) -> Self:
         if self.vxlans and isinstance(self.links, Layout):
-            raise ValueError("with vxlans write links as a list: a layout would join the overlays too")
+            raise ValueError(
+                'a link layout cannot be combined with "vxlans", because it would also connect the '
+                "overlays; list the links explicitly"
+            )
         for name in self.vxlans:
             if name in self.switches or name in self.bridges:
-                raise ValueError(f"{name} is a switch and one of vxlans: choose another name for one of them")
+                raise ValueError(f"the name {name} is used for both a switch and a VXLAN; rename one of them")
         return self

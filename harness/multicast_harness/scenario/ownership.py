@@ -42,7 +42,7 @@ def left_out(files: Iterable[Path]) -> str:
     """Return the message about files that were skipped because they belong to other tools."""
     names = [str(file) for file in files]
     more = f" and {len(names) - _MOST_SHOWN} more" if len(names) > _MOST_SHOWN else ""
-    return f"skipped, because they are not scenarios of this harness: {', '.join(names[:_MOST_SHOWN])}{more}"
+    return f"skipped files that are not multicast-harness scenarios: {', '.join(names[:_MOST_SHOWN])}{more}"
 
 
 def _enough(keys: list[str]) -> bool:

@@ -50,7 +50,15 @@ def _stream(**keys: Any) -> Pattern:
 
 def _from_one(**keys: Any) -> Pattern:
     """Return a pattern with a single sender, such as a clock, a microphone or a master."""
-    return Pattern(shape="stream", keys=keys, asked={"senders": "one node sends it: write senders: n1"})
+    return Pattern(
+        shape="stream",
+        keys=keys,
+        asked={
+            "senders": (
+                'this pattern has a single sender, which is not specified; add a key such as "senders: n1"'
+            )
+        },
+    )
 
 
 def _discovery(**keys: Any) -> Pattern:
@@ -65,8 +73,10 @@ PATTERNS: Mapping[PatternName, Pattern] = {
         shape="stream",
         keys={"port": 5004, "rate": "1000/s", "size": 300},
         asked={
-            "group": "AES67 leaves the group to you: write group: 239.69.0.1",
-            "senders": "one node sends it: write senders: n1",
+            "group": 'AES67 has no default group; add a key such as "group: 239.69.0.1"',
+            "senders": (
+                'this pattern has a single sender, which is not specified; add a key such as "senders: n1"'
+            ),
         },
     ),
     "artemis": _stream(group="231.7.7.7", port=9876, rate="0.5/s"),
@@ -84,7 +94,7 @@ PATTERNS: Mapping[PatternName, Pattern] = {
     "vxlan": Pattern(
         shape="discovery",
         keys={"port": 4789, "interval": "1s", "count": 3},
-        asked={"group": "each VXLAN has a group of its own: write group: 239.1.1.1"},
+        asked={"group": 'VXLAN has no default group; add a key such as "group: 239.1.1.1"'},
     ),
     "wildfly": _stream(group="230.0.0.4", port=45688, ttl=2, rate="0.5/s"),
     "wildfly-mping": _discovery(group="230.0.0.4", port=45700, ttl=2, interval="1s", count=3),
@@ -103,7 +113,7 @@ def _pattern(written: Mapping[str, Any]) -> Pattern | None:
 
 
 class Patterned(Strict):
-    """Traffic that may take what is not written from a pattern."""
+    """Traffic that can take the defaults for its omitted keys from a named pattern."""
 
     pattern: PatternName | None = Field(
         None,
@@ -123,7 +133,7 @@ class Patterned(Strict):
         if found is None:
             name = value["pattern"]
             hint = closest(name, PATTERNS) if isinstance(name, str) else ""
-            raise ValueError(f"{name} is no pattern that is known: there are {', '.join(PATTERNS)}{hint}")
+            raise ValueError(f'unknown pattern "{name}"; available: {", ".join(PATTERNS)}{hint}')
         for key, message in found.asked.items():
             if key not in value:
                 raise ValueError(message)

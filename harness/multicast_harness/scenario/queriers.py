@@ -28,7 +28,7 @@ _IGNORED = "The kinds of query that this querier treats as forged, so that it do
 
 
 class QuerierTimes(Strict):
-    """The times of a querier, for IGMP or for MLD, and what it does wrong."""
+    """The timers and faults that can be configured for both IGMP and MLD queriers."""
 
     query_interval: Length | None = Field(None, description="The interval between general queries.")
     max_response: Length | None = Field(

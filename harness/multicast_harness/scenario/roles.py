@@ -23,8 +23,9 @@ def indistinct(variants: Sequence[tuple[str, Scenario]]) -> Iterator[tuple[str, 
         same = next((fault for fault, expected in faults if expected == _expected(scenario)), None)
         if same is not None:
             message = (
-                f"the fix {name} expects the same as the fault {same}, so this file cannot tell them apart; "
-                "write under expect of each what it alone does"
+                f"the fix variant {name} has the same expectations as the fault variant {same}, so this "
+                "file cannot distinguish them; add an expectation to each variant that holds only for that "
+                "variant"
             )
             yield name, message
 

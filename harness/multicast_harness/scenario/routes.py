@@ -54,7 +54,7 @@ def _parse_all_or_none(value: Any) -> bool:
     try:
         return parse_on_off(value)
     except ValueError as error:
-        raise ValueError("write on for every group, off, or a list of routes") from error
+        raise ValueError('expected "on" (route every group), "off" or a list of routes') from error
 
 
 def _routes_kind(value: Any) -> str:

@@ -9,7 +9,7 @@ from pydantic import BaseModel, ConfigDict
 
 
 class Strict(BaseModel):
-    """The base of everything in a file: frozen, and a key that is not known is a mistake."""
+    """The base class of all scenario models. Instances are immutable, and unknown keys are rejected."""
 
     model_config = ConfigDict(frozen=True, extra="forbid", str_strip_whitespace=True, defer_build=True)
 

@@ -50,7 +50,7 @@ RelayToWord = Literal["router-ports", "all"]
 
 
 class SnoopingSettings(Strict):
-    """What can be configured for IGMP and for MLD alike, each by itself. Left out: the profile's default."""
+    """Snooping settings, configured separately for IGMP and MLD. Defaults come from the profile."""
 
     snooping: OnOff | None = Field(
         None,
@@ -227,16 +227,16 @@ class MldSettings(SnoopingSettings):
 
 
 class SwitchSettings(SnoopingSettings):
-    """What can be configured on a switch, at the start and while it runs. Left out: the profile's default."""
+    """Switch settings that can be set initially or changed during a run. Defaults come from the profile."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "mld_querier": "for a switch write mld: {querier: on}",
-        "mld_snooping": "write mld: {snooping: on}",
-        "host": "it belongs to a node",
-        "firewall": "it belongs to a node",
-        "impair": "write it at the node or the link whose cable it is",
-        "port_mtu": "write it at the node or router whose port it is",
-        "igmp_version": "write querier: {version: 2}; igmp_version belongs to a node",
+        "mld_querier": 'for a switch, use "mld: {querier: on}"',
+        "mld_snooping": 'use "mld: {snooping: on}" instead',
+        "host": "this setting belongs on a node, not on a switch",
+        "firewall": "this setting belongs on a node, not on a switch",
+        "impair": "set impairments on the affected node or link instead",
+        "port_mtu": "set it on the node or router that is connected to the port",
+        "igmp_version": '"igmp_version" is a node setting; for a switch, use "querier: {version: 2}"',
     }
     querier: QuerierSetting | None = Field(None, description="The IGMP querier: on, off, or its settings.")
     storm_control: StormControl | None = Field(
@@ -262,7 +262,7 @@ class Vlan(SwitchSettings):
         **SwitchSettings.elsewhere,
         **dict.fromkeys(
             ("profile", "emulated", "count", "mtu", "vlans", "vlan_snooping", "bond"),
-            "it applies to the whole switch",
+            "this setting applies to the whole switch, not to one VLAN",
         ),
     }
     name: str | None = Field(
@@ -303,8 +303,8 @@ class Switch(SwitchSettings):
         ge=1,
         le=MOST_SWITCHES,
         description=(
-            "The number of identical switches. For example, sw with count 3 creates sw1, sw2 and sw3. "
-            '"100 / 47" divides and rounds up, giving one switch for every 47 of 100.'
+            "The number of identical switches. For example, sw with count 3 creates sw1, sw2 and sw3. A "
+            'division is rounded up: "100 / 47" gives enough switches for 100 nodes at 47 nodes per switch.'
         ),
     )
     vlans: Vlans | None = Field(
@@ -334,7 +334,10 @@ class Switch(SwitchSettings):
     @classmethod
     def _in_one_vlan(cls, bond: Bond | None, info: ValidationInfo) -> Bond | None:
         if bond is not None and info.data.get("vlans"):
-            raise ValueError("a bond is of a switch without VLANs; write a link for each cable")
+            raise ValueError(
+                "a bond is not supported on a switch with VLANs; define each member as a separate link "
+                "instead"
+            )
         return bond
 
     @field_validator("vlan_snooping")
@@ -342,7 +345,8 @@ class Switch(SwitchSettings):
     def _each_vlan_by_itself(cls, on: bool | None, info: ValidationInfo) -> bool | None:
         if on is False and info.data.get("vlans"):
             raise ValueError(
-                "one querier for all VLANs of a bridge is not modelled; so that a VLAN prunes where nobody "
-                "asks, write emulated: on, and in that VLAN unregistered: router-ports"
+                "a single querier for all VLANs of a bridge is not modelled; to make a VLAN filter "
+                'multicast without a querier, set "emulated: on" on the bridge and "unregistered: '
+                'router-ports" on that VLAN'
             )
         return on

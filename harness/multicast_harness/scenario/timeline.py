@@ -114,9 +114,12 @@ class Step(Strict):
     def _exactly_one_action(self) -> Self:
         found = [action for action in ACTIONS if getattr(self, action) is not None]
         if not found:
-            message = f"a step needs an action, one of: {', '.join(ACTIONS)}"
+            message = f"this step has no action; add one of: {', '.join(ACTIONS)}"
             raise ValueError(message)
         if len(found) > 1:
-            message = f"a step has one action, and this one has {' and '.join(found)}; write a step for each"
+            message = (
+                f"a step must have exactly one action, but this step has {' and '.join(found)}; use a "
+                "separate step for each action"
+            )
             raise ValueError(message)
         return self

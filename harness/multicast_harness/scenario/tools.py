@@ -13,11 +13,14 @@ from multicast_harness.scenario.patterns import Patterned, shape_of
 from multicast_harness.scenario.strict import Strict
 
 _STARTS = "The start times of nodes that do not start with the others."
-_REPORTS = {"rate": "of a tool it is interval: 1s", "senders": "it stands in the expectation (reports)"}
+_REPORTS = {
+    "rate": 'for a tool, use "interval: 1s"',
+    "senders": 'set "senders" in the "reports" expectation instead',
+}
 
 
 class ToolUse(Strict):
-    """What all tools share."""
+    """The settings common to all tools."""
 
     tool: Literal["native", "system"] = Field(
         "native",
@@ -48,10 +51,10 @@ class OmpingUse(ToolUse):
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_REPORTS,
-        "rate": "of omping it is interval: 1s",
-        "nodes": "they stand under omping",
-        "server": "every node of an omping answers the others",
-        "size": "omping's messages have one size",
+        "rate": 'for omping, use "interval: 1s"',
+        "nodes": 'list the nodes under "omping" instead',
+        "server": "omping has no server, because every node replies to the others",
+        "size": "omping has a fixed message size",
     }
 
     omping: Who = Field(description="The nodes that run omping.")
@@ -79,13 +82,13 @@ class OmpingUse(ToolUse):
 
 
 class _Asking(ToolUse):
-    """ssmping and asmping."""
+    """The settings common to ssmping and asmping."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_REPORTS,
-        "interval": "ssmping and asmping ask once a second",
-        "port": "ssmpingd has port 4321",
-        "ttl": "ssmping and asmping send with 64 hops",
+        "interval": "ssmping and asmping always send one request per second",
+        "port": "ssmpingd always uses port 4321",
+        "ttl": "ssmping and asmping always use a TTL of 64",
     }
 
     server: DeviceName = Field(description="The node that runs ssmpingd.")
@@ -105,7 +108,7 @@ class SsmpingUse(_Asking):
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_Asking.elsewhere,
-        "group": "ssmping's is 232.43.211.234; asmping takes another",
+        "group": "ssmping always uses the group 232.43.211.234; use asmping to choose a different group",
     }
 
     ssmping: Who = Field(description="The client nodes that run ssmping.")
@@ -129,8 +132,8 @@ class McfirstUse(ToolUse):
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_REPORTS,
-        "server": "mcfirst asks nobody; source: n1 hears that node alone",
-        "interval": "mcfirst sends nothing",
+        "server": 'mcfirst only listens and has no server; use "source: n1" to receive from a single node',
+        "interval": "mcfirst does not send any packets",
     }
 
     mcfirst: Who = Field(description="The nodes that run mcfirst.")
@@ -187,13 +190,13 @@ class CorosyncUse(ToolUse, CorosyncSettings):
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_REPORTS,
-        "rate": "of a cluster it is messages: 2/s",
-        "interval": "of a cluster it is messages: 2/s",
-        "nodes": "they stand under corosync",
-        "name": "it is cluster_name",
-        "mcastaddr": "it is group",
-        "mcastport": "it is port",
-        "except_": "write except",
+        "rate": 'for a cluster, use "messages: 2/s"',
+        "interval": 'for a cluster, use "messages: 2/s"',
+        "nodes": 'list the nodes under "corosync" instead',
+        "name": 'use "cluster_name" instead',
+        "mcastaddr": 'use "group" instead',
+        "mcastport": 'use "port" instead',
+        "except_": 'use "except" instead',
     }
 
     corosync: Who = Field(description="The nodes that run corosync.")
@@ -222,9 +225,11 @@ class DiscoveryUse(ToolUse, Patterned):
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_REPORTS,
-        "nodes": "they stand under discovery",
-        "senders": "every node asks and answers: they stand under discovery",
-        "receivers": "every node asks and answers: they stand under discovery",
+        "nodes": 'list the nodes under "discovery" instead',
+        "senders": 'every node both sends and answers requests, so list the nodes under "discovery" instead',
+        "receivers": (
+            'every node both sends and answers requests, so list the nodes under "discovery" instead'
+        ),
     }
 
     discovery: Who = Field(("all",), description="The nodes that take part in the discovery.")

@@ -58,18 +58,22 @@ def network(node: Node, scenario: Path) -> Mapping:
     place = tree.get("network") if isinstance(tree, Mapping) else None
     filled = None if place is None else substitute(place, values)
     if not isinstance(filled, Mapping):
-        raise AssertionError("pydantic has seen that the network is a mapping")
+        raise AssertionError("expected the validated topology to contain a network mapping")
     return filled
 
 
 def _use(node: Node) -> Use:
     if not isinstance(node, Mapping):
-        raise ScenarioError((node.where.problem('write a topology\'s name, or "use: name" and parameters'),))
+        raise ScenarioError(
+            (node.where.problem('expected a topology name, or a mapping with "use: name" and parameters'),)
+        )
     name = node.get("use")
     if name is None:
-        raise ScenarioError((node.where.problem('missing key "use": the name of the topology'),))
+        raise ScenarioError(
+            (node.where.problem('missing key "use", which specifies the name of the topology'),)
+        )
     if not isinstance(name, Scalar) or not isinstance(name.value, str) or not name.value.strip():
-        raise ScenarioError((name.where.problem("write the name of a topology"),))
+        raise ScenarioError((name.where.problem("expected the name of a topology"),))
     settings = tuple((key, value) for key, value in node.entries if key.text != "use")
     return Use(name=name, settings=settings)
 
@@ -79,12 +83,15 @@ def _path(name: Scalar, scenario: Path) -> Path:
     if "/" in text or text.endswith(".yaml"):
         path = scenario.parent / text
         if "\0" in text or not path.is_file():
-            raise ScenarioError((name.where.problem(f'there is no file "{text}"'),))
+            raise ScenarioError((name.where.problem(f'the topology file "{text}" does not exist'),))
         return path
     there = {path.name.removesuffix(SUFFIX): path for path in reversed(tuple(_near_and_shipped(scenario)))}
     if text not in there:
-        hint = closest(text, there) or f"; there are: {', '.join(sorted(there))}"
-        message = f'no topology "{text}" is shipped or in a folder "topologies" here or above{hint}'
+        hint = closest(text, there) or f"; available: {', '.join(sorted(there))}"
+        message = (
+            f'topology "{text}" was not found among the built-in topologies or in a "topologies" folder '
+            f"next to or above the scenario{hint}"
+        )
         raise ScenarioError((name.where.problem(message),))
     return there[text]
 
@@ -108,16 +115,18 @@ def _values(use: Use, topology: Topology, path: Path) -> dict[str, ScalarValue]:
     values: dict[str, ScalarValue] = dict(topology.parameters)
     for name, default in topology.parameters.items():
         if not isinstance(default, str | int | float):
-            message = f'the parameter "{name}" needs a default: a number or a text'
+            message = f'the parameter "{name}" must have a number or a string as its default value'
             raise ScenarioError((Problem(file=path, line=1, column=1, message=message),))
     for key, node in use.settings:
         if key.text not in values:
-            known = f"; there are: {', '.join(values)}" if values else "; it has none"
+            known = f"; available: {', '.join(values)}" if values else "; the topology has no parameters"
             hint = closest(key.text, values) or known
             message = f'"{key.text}" is not a parameter of {use.name.text}{hint}'
             problems.append(key.where.problem(message))
         elif not isinstance(node, Scalar) or not _alike(node.value, values[key.text]):
-            message = f'"{key.text}" is {_kind(values[key.text])} (as its default {values[key.text]})'
+            message = (
+                f'"{key.text}" must be {_kind(values[key.text])}, like its default value {values[key.text]}'
+            )
             problems.append(node.where.problem(message))
         else:
             values[key.text] = node.value
@@ -141,8 +150,8 @@ def _kind(default: ScalarValue) -> str:
         case bool():
             return "true or false"
         case int():
-            return "a whole number"
+            return "an integer"
         case float():
             return "a number"
         case _:
-            return "a text"
+            return "a string"

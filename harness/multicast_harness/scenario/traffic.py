@@ -22,9 +22,9 @@ class Stream(Patterned):
     """A stream of datagrams to one or more groups. The rate applies to each sender separately."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "interval": "for a stream write rate: 1/s",
-        "sources": "write senders",
-        "members": "write receivers",
+        "interval": 'for a stream, use "rate: 1/s"',
+        "sources": 'use "senders" instead',
+        "members": 'use "receivers" instead',
     }
 
     group: Group = Field(description="The IPv4 or IPv6 destination group.")
@@ -61,7 +61,7 @@ class Stream(Patterned):
         if not isinstance(value, dict) or value.get("groups") is None:
             return value
         if value.get("group") is not None:
-            raise ValueError('"group" and "groups" say the same thing: keep one')
+            raise ValueError('a stream cannot have both "group" and "groups"; use only one of them')
         try:
             first = parse_groups(value["groups"])[0]
         except ValueError:  # reported when ``groups`` is validated
@@ -73,9 +73,9 @@ class Mesh(Strict):
     """Every node pings all others by multicast and by unicast, as omping does."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "rate": "for a mesh write interval: 1s",
-        "senders": "write the nodes under mesh: all of them send",
-        "receivers": "write the nodes under mesh: all of them receive",
+        "rate": 'for a mesh, use "interval: 1s"',
+        "senders": 'every node of a mesh is a sender, so list the nodes under "mesh" instead',
+        "receivers": 'every node of a mesh is a receiver, so list the nodes under "mesh" instead',
     }
 
     mesh: Who = Field(description="The nodes in the mesh.")

@@ -32,15 +32,15 @@ _BOUNDS = {
 _MOST_SHOWN = 80
 """The maximum length in characters of a list of keys. Longer lists are abbreviated."""
 _KINDS = {
-    "int": "a whole number",
+    "int": "an integer",
     "float": "a number",
     "finite": "a number",
-    "string": "a text",
+    "string": "a string",
     "tuple": "a list",
     "list": "a list",
-    "dict": "keys and values",
-    "model": "keys and values",
-    "mapping": "keys and values",
+    "dict": "a mapping",
+    "model": "a mapping",
+    "mapping": "a mapping",
     "bool": "true or false",
 }
 """Describes the expected type, keyed by the first word of a pydantic error type (``int_parsing``)."""
@@ -61,7 +61,7 @@ def _problem(detail: ErrorDetails, tree: Node, model: type[BaseModel]) -> Proble
             return find(tree, _without_last_tag(loc[:-1])).problem(f'missing key "{loc[-1]}"')
         case "model_type":
             keys = _some(_keys(model, loc))
-            message = f"write keys and values{keys and f' ({keys})'}, not {_shown(detail['input'])}"
+            message = f"expected a mapping{keys and f' (keys: {keys})'}, got {_shown(detail['input'])}"
             return find(tree, loc).problem(message)
         case "union_tag_invalid":
             return find(tree, loc).problem(_unknown_expectation(detail["input"]))
@@ -75,7 +75,7 @@ def _unknown_key(name: str, model: type[BaseModel], loc: Location) -> str:
     if found is None:
         return f'unknown key "{name}"'
     keys = _keys(model, loc)
-    known = f"; there are: {', '.join(keys)}" if _some(keys) == ", ".join(keys) else ""
+    known = f"; valid keys: {', '.join(keys)}" if _some(keys) == ", ".join(keys) else ""
     there = f"; {found.elsewhere[name]}" if issubclass(found, Strict) and name in found.elsewhere else ""
     return f'unknown key "{name}"{there or closest(name, keys) or known}'
 
@@ -95,20 +95,22 @@ def _message(detail: ErrorDetails) -> str:
         case "string_pattern_mismatch":
             what = "key" if detail["loc"][-1:] == (KEY_MARK,) else "name"
             message = (
-                f"{_shown(given)} is not a {what}: use letters, digits, - and _, and begin with a letter"
+                f"{_shown(given)} is not a valid {what}; start with a letter and use only letters, digits, "
+                '"-" and "_"'
             )
             if context["pattern"] == DEVICE_NAME:
-                message += "; dots stand between parts, and sw1.20 is VLAN 20 of sw1"
+                message += "; dots may separate the parts of a name, and sw1.20 means VLAN 20 of sw1"
         case "too_short" | "too_long":
+            limit = "at least" if kind == "too_short" else "at most"
             wanted = context["min_length" if kind == "too_short" else "max_length"]
-            message = f"this list needs {wanted} entries and has {context['actual_length']}"
+            message = f"wrong number of entries: expected {limit} {wanted}, got {context['actual_length']}"
         case "string_too_short":
-            message = f"too short: write at least {context['min_length']} characters"
+            message = f"the value is too short; the minimum length is {context['min_length']}"
         case _ if kind in _BOUNDS:
             name, words = _BOUNDS[kind]
-            message = f"{_shown(given)} is out of bounds: it must be {words} {_number(context[name])}"
+            message = f"{_shown(given)} is out of range: it must be {words} {_number(context[name])}"
         case _ if kind.partition("_")[0] in _KINDS:
-            message = f"write {_KINDS[kind.partition('_')[0]]}, not {_shown(given)}"
+            message = f"expected {_KINDS[kind.partition('_')[0]]}, got {_shown(given)}"
         case _:
             message = detail["msg"][:1].lower() + detail["msg"][1:]
     return message
@@ -135,14 +137,14 @@ def _shown(given: object) -> str:
         case None:
             return "nothing"
         case dict():
-            return "keys and values"
+            return "a mapping"
         case list() | tuple():
             return "a list"
         case bool():
             return "true" if given else "false"
         case str() | int() | float():
             text = str(given)
-            return f'"{text}"' if len(text) <= 60 else f"a text of {len(text)} characters"
+            return f'"{text}"' if len(text) <= 60 else f"a string of {len(text)} characters"
         case _:
             return f"a {type(given).__name__}"
 
@@ -150,12 +152,12 @@ def _shown(given: object) -> str:
 def _unknown_expectation(given: object) -> str:
     kinds = ", ".join(EXPECTATIONS)
     if not isinstance(given, dict):
-        return f"an expectation is one of {kinds}, with its keys; not {_shown(given)}"
+        return f"an expectation must be a mapping with one of the keys {kinds}; got {_shown(given)}"
     hints = [hint for hint in (closest(str(key), EXPECTATIONS) for key in given) if hint]
-    return f"this is not an expectation: it needs one of the keys {kinds}{hints[0] if hints else ''}"
+    return f"unknown expectation type; add one of the keys {kinds}{hints[0] if hints else ''}"
 
 
-# --- which keys a place allows ------------------------------------------------------------------------------
+# --- valid keys by location ---------------------------------------------------------------------------------
 
 
 def _keys(model: type[BaseModel], loc: Location) -> tuple[str, ...]:

@@ -14,7 +14,7 @@ from multicast_harness.scenario.source.duration import parse as duration
 from multicast_harness.scenario.values6 import parse_address6, parse_group6
 
 _MOMENT = re.compile(r"^(?P<step>[a-zA-Z][\w-]*?)(?:\s*(?P<sign>[+-])\s*(?P<offset>\d[\d.]*\s*[a-z]+))?$")
-_MOMENTS = "write 260s, a step's name, or a step's name + 10s"
+_MOMENTS = 'expected a time such as 260s, a step name, or a step name with an offset such as "name + 10s"'
 _VLAN = re.compile(r"[1-9][0-9]{0,3}")
 _IN_A_VLAN = re.compile(r"(?P<switch>.+)\.(?P<vlan>[0-9]+)")
 _PER = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
@@ -38,7 +38,7 @@ def parse_length(value: Any) -> float:
     """Parse a duration that must be greater than 0."""
     seconds = duration(value)
     if seconds <= 0:
-        raise ValueError("it must be longer than 0")
+        raise ValueError("the duration must be greater than 0")
     return seconds
 
 
@@ -51,7 +51,7 @@ def parse_moment(value: Any) -> dict[str, str | float | None]:
         return {"offset_s": duration(value)}
     match = _MOMENT.match(text)
     if match is None:
-        msg = f'"{text}" is not a moment: {_MOMENTS}'
+        msg = f'"{text}" is not a valid time: {_MOMENTS}'
         raise ValueError(msg)
     offset_s = duration(match["offset"].replace(" ", "")) if match["offset"] else 0.0
     return {"step": match["step"], "offset_s": -offset_s if match["sign"] == "-" else offset_s}
@@ -61,7 +61,7 @@ def parse_between(value: Any) -> tuple[dict[str, str | float | None], ...]:
     """Parse a pair of times."""
     if isinstance(value, list | tuple) and len(value) == 2:
         return tuple(parse_moment(item) for item in value)
-    raise ValueError("write two moments: [260s, 270s]")
+    raise ValueError("expected a list of two times, such as [260s, 270s]")
 
 
 def parse_on_off(value: Any) -> bool:
@@ -74,7 +74,7 @@ def parse_on_off(value: Any) -> bool:
         case "off":
             return False
     raise ValueError(
-        "write on or off" if isinstance(value, list | dict) else f'write on or off, not "{value}"'
+        "expected on or off" if isinstance(value, list | dict) else f'expected on or off, got "{value}"'
     )
 
 
@@ -84,7 +84,7 @@ def parse_on_off_or_settings(value: Any) -> bool:
         return parse_on_off(value)
     except ValueError as error:
         given = "a list" if isinstance(value, list | dict) else f'"{value}"'
-        msg = f"write on, off, or settings in braces, not {given}"
+        msg = f"expected on, off or a mapping of settings, got {given}"
         raise ValueError(msg) from error
 
 
@@ -92,7 +92,7 @@ def parse_rate(value: Any) -> float:
     """Parse ``10/s`` or ``6/m`` to datagrams per second."""
     match = re.fullmatch(r"([0-9]+(?:\.[0-9]+)?)\s*/\s*(ms|s|m|h)", str(value))
     if match is None or not 0 < float(match[1]) / _PER[match[2]] <= MOST_A_SECOND:
-        msg = f'"{value}" is not a rate: write 10/s or 6/m, at most {MOST_A_SECOND}/s'
+        msg = f'"{value}" is not a valid rate; use a value such as 10/s or 6/m, up to {MOST_A_SECOND}/s'
         raise ValueError(msg)
     return float(match[1]) / _PER[match[2]]
 
@@ -101,14 +101,14 @@ def parse_share(value: Any) -> float:
     """Parse a percentage such as ``12.5%`` to a fraction from 0 to 1."""
     match = re.fullmatch(r"([0-9]+(?:\.[0-9]+)?)\s*%", str(value))
     if match is None:
-        cure = "write per cent, such as 1%"
+        hint = "use a value such as 1%"
         if isinstance(value, int | float) and not isinstance(value, bool):
-            parts = f" ({value * 100:g}% if you mean parts of 1)" if 0 < value < 1 else ""
-            cure = f"it has no unit; write {value}%{parts}"
-        msg = f'"{value}" is not a share: {cure}'
+            parts = f" (or {value * 100:g}% if you meant a fraction of 1)" if 0 < value < 1 else ""
+            hint = f"the percent sign is missing; use {value}%{parts}"
+        msg = f'"{value}" is not a valid percentage: {hint}'
         raise ValueError(msg)
     if float(match[1]) > 100:
-        msg = f'"{value}" is not a share: shares go from 0% to 100%'
+        msg = f'"{value}" is not a valid percentage: it must be between 0% and 100%'
         raise ValueError(msg)
     return float(match[1]) / 100
 
@@ -117,7 +117,7 @@ def parse_bandwidth(value: Any) -> float:
     """Parse ``64kbit/s``, ``10Mbit/s`` or ``1Gbit/s`` to bits per second."""
     match = re.fullmatch(r"([0-9]+(?:\.[0-9]+)?) ?([kMG]?)bit/s", str(value))
     if match is None or float(match[1]) <= 0:
-        msg = f'"{value}" is not a bandwidth: write 64kbit/s, 10Mbit/s or 1Gbit/s'
+        msg = f'"{value}" is not a valid bandwidth; use a value such as 64kbit/s, 10Mbit/s or 1Gbit/s'
         raise ValueError(msg)
     return float(match[1]) * _BITS[match[2]]
 
@@ -126,9 +126,9 @@ def parse_mtus(value: Any) -> tuple[int, int]:
     """Parse the MTUs of a link: ``9000`` for both ends, or ``[9000, 1500]`` for each end."""
     ends = tuple(value) if isinstance(value, list | tuple) else (value, value)
     if len(ends) != 2 or not all(isinstance(end, int) and not isinstance(end, bool) for end in ends):
-        raise ValueError("write an MTU, or one for each end: [9000, 1500]")
+        raise ValueError("expected a single MTU, or an MTU for each end of the link, such as [9000, 1500]")
     if not all(SMALLEST_MTU <= end <= LARGEST_MTU for end in ends):
-        msg = f"an MTU is from {SMALLEST_MTU} to {LARGEST_MTU}"
+        msg = f"the MTU must be between {SMALLEST_MTU} and {LARGEST_MTU}"
         raise ValueError(msg)
     return ends[0], ends[1]
 
@@ -139,7 +139,10 @@ def parse_count(value: Any) -> Any:
         return value
     first, *dividers = (part.strip() for part in value.split("/"))
     if not all(re.fullmatch(r"[1-9][0-9]{0,9}", part, re.ASCII) for part in (first, *dividers)):
-        msg = f'"{value}" is not a count: write a number, or 1000 / 47 for one to every 47 of 1000'
+        msg = (
+            f'"{value}" is not a valid count; use a number, or a division such as 1000 / 47, which is '
+            "rounded up"
+        )
         raise ValueError(msg)
     count = int(first)
     for divider in dividers:
@@ -160,7 +163,7 @@ def parse_host_address(value: Any) -> IPv4Address:
     """Parse the IPv4 address of a node or router. IPv6 addresses belong under a separate key."""
     if ":" in str(value):
         parse_address6(value)
-        msg = f"{value} is an IPv6 address: write address6: {value}"
+        msg = f'{value} is an IPv6 address; use "address6: {value}" instead'
         raise ValueError(msg)
     return parse_address(value)
 
@@ -179,7 +182,7 @@ def parse_mac(value: Any) -> str:
     """Parse a MAC address such as ``02:00:00:00:00:07`` and convert it to lower case."""
     text = str(value).lower()
     if re.fullmatch(r"[0-9a-f]{2}(:[0-9a-f]{2}){5}", text) is None:
-        msg = f'"{value}" is not a MAC address: write it as 02:00:00:00:00:07'
+        msg = f'"{value}" is not a MAC address; use the format 02:00:00:00:00:07'
         raise ValueError(msg)
     return text
 
@@ -190,7 +193,7 @@ def parse_group(value: Any) -> IPv4Address | IPv6Address:
         return parse_group6(value)
     address = parse_address(value)
     if not address.is_multicast:
-        msg = f"{address} is not a multicast group: those are 224.0.0.0 to 239.255.255.255"
+        msg = f"{address} is not a multicast group; IPv4 groups range from 224.0.0.0 to 239.255.255.255"
         raise ValueError(msg)
     return address
 
@@ -201,13 +204,13 @@ def parse_subnet(value: Any) -> IPv4Network:
     try:
         subnet = IPv4Network(text, strict=False)
     except ValueError as error:
-        msg = f'"{text}" is not a subnet: write it as 10.77.0.0/16'
+        msg = f'"{text}" is not a subnet; use CIDR notation, such as 10.77.0.0/16'
         raise ValueError(msg) from error
     if "/" not in text or str(subnet.network_address) != text.partition("/")[0]:
-        msg = f'"{text}" is not a subnet: did you mean {subnet.network_address}/{subnet.prefixlen or 16}?'
+        msg = f'"{text}" is not a subnet; did you mean {subnet.network_address}/{subnet.prefixlen or 16}?'
         raise ValueError(msg)
     if not SHORTEST_PREFIX <= subnet.prefixlen <= LONGEST_PREFIX:
-        msg = f"{subnet} has a prefix that is not supported: write /{SHORTEST_PREFIX} to /{LONGEST_PREFIX}"
+        msg = f"{subnet} has an unsupported prefix length; use /{SHORTEST_PREFIX} to /{LONGEST_PREFIX}"
         raise ValueError(msg)
     if (
         subnet.is_multicast
@@ -215,7 +218,7 @@ def parse_subnet(value: Any) -> IPv4Network:
         or subnet.is_loopback
         or subnet.network_address in _THIS_NETWORK
     ):
-        msg = f"{subnet} holds no addresses of hosts"
+        msg = f"the subnet {subnet} contains no usable host addresses"
         raise ValueError(msg)
     return subnet
 
@@ -224,7 +227,7 @@ def parse_vlan(value: Any) -> int:
     """Parse a VLAN ID from 1 to 4094 (IEEE 802.1Q reserves 0 and 4095)."""
     text = str(value)
     if isinstance(value, bool) or not _VLAN.fullmatch(text) or int(text) > LAST_VLAN:
-        msg = f'"{text}" is not a VLAN: VLANs are numbered from 1 to {LAST_VLAN}'
+        msg = f'"{text}" is not a valid VLAN ID; use a number from 1 to {LAST_VLAN}'
         raise ValueError(msg)
     return int(text)
 
@@ -241,7 +244,7 @@ def split_vlan(name: str) -> tuple[str, str]:
 def parse_vlans(value: Any) -> Any:
     """Normalise VLANs to a mapping. ``[10, 20]`` means two VLANs without settings."""
     if isinstance(value, dict | list | tuple) and not value:
-        raise ValueError("vlans is empty: list some VLANs, or leave the key out")
+        raise ValueError('"vlans" is empty; list at least one VLAN or remove the key')
     if not isinstance(value, list | tuple):
         return value
     vlans = [str(parse_vlan(item)) for item in value]
@@ -257,13 +260,13 @@ def parse_seen_querier(value: Any) -> IPv4Address | str:
     try:
         return "none" if value == "none" else parse_address(value)
     except ValueError as error:
-        msg = f"{error}: write the one that its queries come from, or none"
+        msg = f'{error}; use the source address of the querier\'s queries, or "none"'
         raise ValueError(msg) from error
 
 
 def parse_cable(value: Any) -> tuple[str, ...]:
     """Parse a link, given as one name (a node, or a port such as sw1:p3) or as both of its ends."""
-    cable = "write the cable: a node, a port (sw1:p3), or both of its ends: [sw1, sw2]"
+    cable = "expected a link, given as a node, a port (sw1:p3) or both of its ends ([sw1, sw2])"
     if isinstance(value, dict):
         raise ValueError(cable)
     names = parse_names(value)
@@ -275,11 +278,14 @@ def parse_cable(value: Any) -> tuple[str, ...]:
 def parse_pair(value: Any) -> tuple[str, ...]:
     """Parse the two ends of a link."""
     if isinstance(value, str):
-        msg = f'"{value}" is one end of a cable: write both, [sw1, sw2]; a list of one cable is [[sw1, sw2]]'
+        msg = (
+            f'"{value}" is only one end of a link; specify both ends, as in [sw1, sw2], or [[sw1, sw2]] for '
+            "a list with one link"
+        )
         raise ValueError(msg)
     pair = value if isinstance(value, list | tuple) else ()
     if len(pair) != 2 or not all(isinstance(name, str) and name.strip() for name in pair):
-        raise ValueError("write both ends of the cable: [sw1, sw2]")
+        raise ValueError("expected both ends of a link, such as [sw1, sw2]")
     return tuple(name.strip() for name in pair)
 
 
@@ -287,8 +293,8 @@ def parse_router_place(value: Any) -> Any:
     """Reject a list as a router's ``on``. Unlike an entry for several nodes, it must name one place."""
     if isinstance(value, list | tuple):
         raise ValueError(
-            f"this is one interface: write one switch here, or one for each under nics: "
-            f"{{eth0: {{on: {value[0] if value else 'sw1'}}}, ...}}"
+            f"an interface connects to only one switch; specify a single switch, or define an interface "
+            f'for each switch with "nics: {{eth0: {{on: {value[0] if value else "sw1"}}}, ...}}"'
         )
     return value
 
@@ -302,10 +308,10 @@ def parse_names(value: Any) -> tuple[str, ...]:
     """Parse one name, a comma-separated string of names, or a list."""
     names = value.split(",") if isinstance(value, str) else value
     if not isinstance(names, list | tuple) or not all(isinstance(name, str) for name in names):
-        raise ValueError("write a name or a list of names")
+        raise ValueError("expected a name or a list of names")
     stripped = tuple(name.strip() for name in names)
     if not all(stripped):
-        raise ValueError("a name is missing here")
+        raise ValueError("a name must not be empty")
     return stripped
 
 
@@ -315,7 +321,7 @@ def parse_texts(value: Any) -> tuple[str, ...]:
     if not isinstance(texts, list | tuple) or not all(
         isinstance(text, str) and text.strip() for text in texts
     ):
-        raise ValueError("write a text or a list of texts")
+        raise ValueError("expected a non-empty string or a list of non-empty strings")
     return tuple(text.strip() for text in texts)
 
 

@@ -21,7 +21,8 @@ def parse_address6(value: Any) -> IPv6Address:
     """Parse an IPv6 address. Zone IDs are rejected, because a host has only one interface."""
     if (with_port := _WITH_PORT.fullmatch(str(value))) is not None:
         msg = (
-            f'"{value}" has a port: write {with_port[1] or with_port[2]}; a stream takes port: {with_port[3]}'
+            f'"{value}" includes a port; use only {with_port[1] or with_port[2]} here, and set "port: '
+            f'{with_port[3]}" on the stream'
         )
         raise ValueError(msg)
     try:
@@ -30,7 +31,10 @@ def parse_address6(value: Any) -> IPv6Address:
         msg = f'"{value}" is not an IPv6 address'
         raise ValueError(msg) from error
     if address.scope_id is not None:
-        msg = f'"{value}" names an interface: write {str(address).partition("%")[0]}'
+        msg = (
+            f'"{value}" includes an interface name, which is not supported; use '
+            f"{str(address).partition('%')[0]}"
+        )
         raise ValueError(msg)
     return address
 
@@ -39,14 +43,17 @@ def parse_group6(value: Any) -> IPv6Address:
     """Parse an IPv6 multicast group whose scope allows it to leave the host."""
     address = parse_address6(value)
     if not address.is_multicast:
-        msg = f"{address} is not a multicast group: those of IPv6 begin with ff"
+        msg = f"{address} is not a multicast group; IPv6 groups start with ff"
         raise ValueError(msg)
     scope = address.packed[1] & 0x0F
     if scope == _RESERVED_SCOPE:
-        msg = f"{address} has scope 0, which is reserved: scope 2 is the link, 5 the site"
+        msg = f"{address} has the reserved scope 0; use a scope such as 2 (link-local) or 5 (site-local)"
         raise ValueError(msg)
     if scope == _INTERFACE_SCOPE:
-        msg = f"{address} has scope 1 and never leaves its host: scope 2 is the link, 5 the site"
+        msg = (
+            f"{address} has scope 1 (interface-local), so it never leaves the host; use a scope such as 2 "
+            "(link-local) or 5 (site-local)"
+        )
         raise ValueError(msg)
     return address
 
@@ -54,14 +61,17 @@ def parse_group6(value: Any) -> IPv6Address:
 def parse_host_address6(value: Any) -> IPv6Address:
     """Parse a global or unique local address. Link-local addresses are derived from the MAC address."""
     if re.fullmatch(r"[0-9]+(\.[0-9]+){3}", str(value)):
-        msg = f"{value} is an IPv4 address: write address: {value}"
+        msg = f'{value} is an IPv4 address; use "address: {value}" instead'
         raise ValueError(msg)
     address = parse_address6(value)
     if address.is_link_local:
-        msg = f"{address} is link-local, and such addresses follow from the MAC address: write one of subnet6"
+        msg = (
+            f"{address} is link-local, and link-local addresses are derived from the MAC address; use an "
+            "address in subnet6"
+        )
         raise ValueError(msg)
     if address.is_multicast or address.is_loopback or address.is_unspecified:
-        msg = f"{address} is not the address of a host"
+        msg = f"{address} is not a valid host address"
         raise ValueError(msg)
     return address
 
@@ -71,7 +81,8 @@ def parse_query_source6(value: Any) -> IPv6Address:
     address = parse_address6(value)
     if not address.is_link_local and not address.is_unspecified:
         msg = (
-            f"{address} is not link-local: hosts accept MLD queries from fe80::/64 only (:: means no address)"
+            f"{address} is not link-local, and hosts accept MLD queries only from fe80::/64; use a "
+            "link-local address, or :: for no address"
         )
         raise ValueError(msg)
     return address
@@ -88,18 +99,18 @@ def parse_subnet6(value: Any) -> IPv6Network:
     try:
         subnet = IPv6Network(text, strict=False)
     except ValueError as error:
-        msg = f'"{text}" is not an IPv6 subnet: write it as fd77::/64'
+        msg = f'"{text}" is not an IPv6 subnet; use CIDR notation, such as fd77::/64'
         raise ValueError(msg) from error
     address, slash, _ = text.partition("/")
     if not slash or IPv6Address(address) != subnet.network_address:
         prefix = subnet.prefixlen if slash else 64
         first = IPv6Network((subnet.network_address, prefix), strict=False)
-        msg = f'"{text}" is not an IPv6 subnet: did you mean {first}?'
+        msg = f'"{text}" is not an IPv6 subnet; did you mean {first}?'
         raise ValueError(msg)
     if not SHORTEST_PREFIX6 <= subnet.prefixlen <= LONGEST_PREFIX6:
-        msg = f"{subnet} has a prefix that is not supported: write /{SHORTEST_PREFIX6} to /{LONGEST_PREFIX6}"
+        msg = f"{subnet} has an unsupported prefix length; use /{SHORTEST_PREFIX6} to /{LONGEST_PREFIX6}"
         raise ValueError(msg)
     if subnet.is_multicast or subnet.is_link_local or subnet.network_address.is_unspecified:
-        msg = f"{subnet} holds no addresses that hosts could be given"
+        msg = f"the subnet {subnet} contains no usable host addresses"
         raise ValueError(msg)
     return subnet

@@ -15,8 +15,8 @@ class Vxlan(Strict):
     """A VXLAN, which joins bridges on several hypervisors into an overlay on the hypervisors' network."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        "between": "write endpoints: {h1: br1, h2: br2}, each hypervisor with its bridge",
-        "mtu": "it follows from the hypervisors': 50 bytes less",
+        "between": 'use "endpoints: {h1: br1, h2: br2}" instead, which maps each hypervisor to its bridge',
+        "mtu": "the MTU of a VXLAN is always the MTU of its hypervisors minus 50 bytes",
     }
 
     group: Group = Field(

@@ -87,7 +87,7 @@ def test_a_fully_modelled_configuration_has_no_assumptions(reported):
         ("quorum", "expected_votes: 1", "raises expected_votes"),
         ("quorum", "device {\nmodel: net\n}", "quorum device"),
         ("rest", "qourum {\ntwo_node: 1\n}", "section is not modelled"),
-        ("rest", "token: 5000", "unknown"),
+        ("rest", "token: 5000", "not recognised"),
     ],
 )
 def test_an_ignored_setting_is_reported_at_its_line(reported, part, lines, reason):
@@ -140,7 +140,7 @@ def test_broadcast_is_reported(reported):
 def test_a_default_transport_is_reported(reported):
     assert "default transport is knet" in reported(HEAD + embedded(corosync_conf(transport="")))["config: |"]
     old = corosync_conf(transport="", totem="interface {\nringnumber: 0\n}")
-    assert "corosync 2 is assumed" in reported(HEAD + embedded(old))["config: |"]
+    assert "multicast is assumed, as in corosync 2" in reported(HEAD + embedded(old))["config: |"]
 
 
 def test_quorum_options_are_omitted_if_no_expectation_is_about_quorum(reported):
@@ -209,7 +209,7 @@ def test_knet_is_a_stand_in_only_where_the_installed_corosync_does_not_run(plan_
     plan = plan_of(HEAD + "    transport: knet\n    tool: system\n")
     assert plan.assumptions == ()
     assert "cannot run an installed program" in predicted_reasons(plan)
-    assert "knet is run as udpu" in predicted_reasons(plan)
+    assert "knet is simulated as udpu" in predicted_reasons(plan)
 
 
 def test_loss_at_an_installed_knet_node_is_reported_for_a_lab(plan_of):
@@ -236,7 +236,7 @@ def test_two_node_is_reported_if_a_node_starts_alone(plan_of, starts, is_reporte
 @pytest.mark.parametrize(("at", "is_reported"), [("100s", False), ("300s", True)])
 def test_the_built_in_node_is_reported_once_the_ring_loses_multicast(plan_of, at, is_reported):
     text = HEAD.replace("class-d", "class-c").replace("at: 10s", f"at: {at}") + "speed: 100\n"
-    assert ("lost multicast" in predicted_reasons(plan_of(text))) is is_reported
+    assert ("multicast loss" in predicted_reasons(plan_of(text))) is is_reported
 
 
 def test_remedy_for_a_missing_transport_removes_the_guess(reported):

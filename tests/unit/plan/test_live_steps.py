@@ -90,11 +90,20 @@ def test_steps_follow_those_before_and_read_as_a_timeline(scenario: LiveScenario
     [
         ("sw1.querrier=on", 'sw1.querrier=on: unknown key "querrier"; did you mean "querier"?'),
         ("lnk_down=n3", 'did you mean "link_down"?'),
-        ("link_down: n9", 'no device "n9"'),
-        ("link_down: [n3", 'lacks a "," or its "]"'),
-        ("n1.mtu=1400", "n1 is no switch"),
-        ("{at: 5s, link_down: n3}", "it happens now"),
-        ("querier", "write sw1.querier=on"),
+        ("link_down: n9", 'unknown device "n9"'),
+        ("link_down: [n3", 'is missing a "," or its closing "]"'),
+        (
+            "n1.mtu=1400",
+            (
+                "n1.mtu: n1 is not a switch; use a setting such as sw1.querier=on, or a timeline step such "
+                "as 'link_down: n3'"
+            ),
+        ),
+        (
+            "{at: 5s, link_down: n3}",
+            '{at: 5s, link_down: n3}: the step is applied immediately, so it cannot have a time; remove "at"',
+        ),
+        ("querier", "use a setting such as sw1.querier=on"),
     ],
 )
 def test_a_mistake_is_told_in_the_users_words(scenario: LiveScenario, step: str, told: str) -> None:

@@ -183,7 +183,7 @@ def test_loops_over_time(tmp_path: Path) -> None:
 def test_parallel_links_are_told_apart_by_ports(tmp_path: Path) -> None:
     text = BASE.replace("links: chain", "links: [[sw1, sw2], {between: [sw1, sw2], state: down}]")
     (message,) = complaints(tmp_path, text + "timeline: [{at: 1s, link_down: [sw1, sw2]}]\n")
-    assert message == "sw1 and sw2 are connected by several cables: name a port (sw1:p3, sw1:p4)"
+    assert message == "sw1 and sw2 are connected by several links; specify a port (sw1:p3, sw1:p4)"
     plan = planned(
         tmp_path, text + 'timeline: [{at: 1s, link_down: "sw1:p3"}, {at: 2s, link_up: "sw1:p4"}]\n'
     )
@@ -203,15 +203,15 @@ def test_a_thousand_nodes(tmp_path: Path) -> None:
     assert str(plan.host("n1000").address) == "10.77.3.238"
     assert complaints(
         tmp_path, BASE.replace("n: {count: 4", "n: {count: 700000, on: sw}, m: {count: 700000")
-    ) == ["1400000 nodes; at most 1000000 can be planned"]
+    ) == ["too many nodes: got 1400000, but the maximum is 1000000"]
     assert complaints(tmp_path, BASE.replace("sw: {count: 2", "b: {}, sw: {count: 9999")) == [
-        "10000 switches (each VLAN counts); at most 9999 can be planned"
+        "too many switches: got 10000 (each VLAN counts as a switch), but the maximum is 9999"
     ]
 
 
 def test_a_switch_has_as_many_ports_as_its_macs_can_tell(tmp_path: Path) -> None:
     (found,) = complaints(tmp_path, BASE.replace("count: 4, on: sw", "count: 9999, on: sw1"))
-    assert found == "sw1 has 10000 cables; a switch has 9999 ports at most"
+    assert found == "sw1 has 10000 links, but a switch can have at most 9999 ports"
 
 
 TREE = """\
@@ -242,7 +242,9 @@ def test_a_tree_of_switches(tmp_path: Path) -> None:
 def test_counts_are_divided_by_numbers(tmp_path: Path, written: str) -> None:
     path = tmp_path / "x.scenario.yaml"
     path.write_text(HEAD + TREE.replace("3000 / 20}", f'"{written}"}}'), encoding="utf-8")
-    with pytest.raises(ScenarioError, match="is not a count: write a number, or 1000 / 47"):
+    with pytest.raises(
+        ScenarioError, match="not a valid count; use a number, or a division such as 1000 / 47"
+    ):
         load(path)
 
 
@@ -260,7 +262,7 @@ def test_more_switches_than_a_block_of_addresses_holds() -> None:
 
 def test_words_of_the_language_are_no_names(tmp_path: Path) -> None:
     found = complaints(tmp_path, BASE.replace("n: {count: 4, on: sw}", "all: {on: sw1}, members: {on: sw2}"))
-    assert found == [f'"{name}" is a reserved word: choose another name' for name in ("all", "members")]
+    assert found == [f'"{name}" is a reserved word; choose another name' for name in ("all", "members")]
 
 
 def test_the_same_file_gives_the_same_digest() -> None:

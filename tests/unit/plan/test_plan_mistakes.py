@@ -54,7 +54,7 @@ def test_the_file_to_break_is_sound(tmp_path: Path) -> None:
     ("old", "new", "told"),
     [
         ("links: chain", "links: ring", ['"ring" is not one of chain, star, tree']),
-        ("count: 4, on: sw", "count: four, on: sw9", ['no switch "sw9"; did you mean "sw"?']),
+        ("count: 4, on: sw", "count: four, on: sw9", ['unknown switch "sw9"; did you mean "sw"?']),
         ("count: 4,", "cont: 4,", ['unknown key "cont"; did you mean "count"?']),
         ("traffic:", "trafic:", ['unknown key "trafic"; did you mean "traffic"?']),
         ("timeline:", "timelin:", ['unknown key "timelin"; did you mean "timeline"?']),
@@ -80,23 +80,23 @@ def test_nothing_follows_from_what_was_cut(tmp_path: Path, old: str, new: str, t
 )
 def test_names_beside_a_wrong_value_are_looked_at(tmp_path: Path, wrong: str) -> None:
     found = messages(tmp_path, f"{SOUND}  - {wrong}\n")
-    for text in ('no stream "clustr"', 'no step "lost"'):
+    for text in ('unknown stream "clustr"', 'unknown step "lost"'):
         assert [message for message in found if message.startswith(text)], found
     other = messages(tmp_path, f"{SOUND}  - {wrong}\n".replace("clustr", "totem").replace("lost", "dies"))
-    assert [message for message in other if message.startswith('no node "zz"')], other
+    assert [message for message in other if message.startswith('unknown node "zz"')], other
 
 
 def test_tables_that_say_too_little_are_looked_at(tmp_path: Path) -> None:
     found = messages(tmp_path, SOUND + "  - {switch: sw9, at: 10s}\n")
     assert found == [
-        "nothing to judge: write groups, router_ports or querier",
-        'no switch "sw9"; did you mean "sw2"?',
+        "this expectation checks nothing; add groups, router_ports or querier",
+        'unknown switch "sw9"; did you mean "sw2"?',
     ]
 
 
 def test_windows_are_looked_at_where_nothing_was_cut(tmp_path: Path) -> None:
     reversed_window = "  - {deliver: totem, from: 50s, until: 40s, result: all}\n"
-    empty = "the window is empty: it begins at 50 s and ends at 40 s"
+    empty = "the time window is empty: it starts at 50 s and ends at 40 s"
     wrong = SOUND + reversed_window + "  - {deliver: totem, result: al}\n"
     assert empty in messages(tmp_path, wrong)
     assert empty not in messages(tmp_path, wrong.replace("duration: 100s\n", "")), (
@@ -109,8 +109,8 @@ def test_windows_are_looked_at_where_nothing_was_cut(tmp_path: Path) -> None:
     ("variant", "told"),
     [
         ("expct: []", 'unknown key "expct"; did you mean "expect"?'),
-        ("network: 5", 'write keys and values, not "5"'),
-        ("speed: fast", 'write a number, not "fast"'),
+        ("network: 5", 'expected a mapping, got "5"'),
+        ("speed: fast", 'expected a number, got "fast"'),
     ],
 )
 def test_the_rest_of_a_wrong_variant_is_looked_at(tmp_path: Path, variant: str, told: str) -> None:
@@ -118,15 +118,15 @@ def test_the_rest_of_a_wrong_variant_is_looked_at(tmp_path: Path, variant: str, 
     text += "    timeline:\n      - {at: 1s, join: {node: n1, stream: clustr}}\n"
     found = messages(tmp_path, text)
     assert told in found
-    assert [message for message in found if message.startswith('no stream "clustr"')], found
+    assert [message for message in found if message.startswith('unknown stream "clustr"')], found
 
 
 def test_a_topology_that_is_not_there_hides_no_streams(tmp_path: Path) -> None:
     text = SOUND.partition("network:")[0] + "topology: nowhere\ntraffic:" + SOUND.partition("traffic:")[2]
     found = messages(tmp_path, f"{text}  - {json.dumps(NOBODY)}\n")
-    assert [message.partition(" is shipped")[0] for message in found] == [
-        'no topology "nowhere"',
-        'no stream "xyzzy"; there are: totem',
+    assert [message.partition(" among")[0] for message in found] == [
+        'topology "nowhere" was not found',
+        'unknown stream "xyzzy"; available: totem',
     ]
 
 
@@ -189,5 +189,5 @@ def test_a_wrong_form_alone_is_all_that_is_told(tmp_path: Path, case: str, renam
             continue
         wrong["expect"].append(NOBODY)
         of_form(path, wrong)
-        assert any('no stream "xyzzy"' in text for text in of_all(path)), place
+        assert any('unknown stream "xyzzy"' in text for text in of_all(path)), place
     assert count > 20

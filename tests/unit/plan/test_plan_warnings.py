@@ -29,9 +29,9 @@ BOTH = FILE.replace(
 )
 
 
-ALONE = "applies to IGMP only, and every group here is an IPv6 group; for MLD write"
-OFF = "applies to IGMP only, and MLD snooping is off here; for MLD write"
-LAB = "without speed a lab of this takes"
+ALONE = "applies only to IGMP, and all groups in this scenario are IPv6 groups; for MLD,"
+OFF = "applies only to IGMP, and MLD snooping is off on this switch; for MLD,"
+LAB = "no speed is set, so a lab run takes"
 
 
 def warnings(folder: Path, text: str) -> list[str]:
@@ -51,31 +51,31 @@ def test_a_file_that_says_what_it_means_has_none(tmp_path: Path, text: str) -> N
     [
         (
             IPV6, "juniper-ex}", "juniper-ex, snooping: on}",
-            f"6:51: snooping {OFF} mld: {{snooping: on}}",
+            f'6:51: snooping {OFF} use "mld: {{snooping: on}}"',
         ),
         (
             BOTH, "juniper-ex}", "juniper-ex, snooping: on}",
-            f"6:51: snooping {OFF} mld: {{snooping: on}}",
+            f'6:51: snooping {OFF} use "mld: {{snooping: on}}"',
         ),
         (
             IPV6, "juniper-ex}", "juniper-ex, mld: {snooping: on}, querier: {version: 3}}",
-            f"6:71: querier {ALONE} mld: {{querier: ...}}",
+            f'6:71: querier {ALONE} use "mld: {{querier: ...}}"',
         ),
         (
             IPV6, "  nodes:\n", "  routers: {r1: {on: sw1}}\n  nodes:\n",
-            "7:17: r1 queries in IGMP only",
+            "7:17: r1 sends only IGMP queries, but all groups in this scenario are IPv6 groups",
         ),
         (
             IPV6, "on: sw}", "on: sw, igmp_version: 2}",
-            f"8:41: igmp_version {ALONE} mld_version: 1 or 2",
+            f"8:41: igmp_version {ALONE} set mld_version to 1 or 2",
         ),
         (
             IPV6, "expect:\n", "timeline: [{at: 9s, set: {switch: sw1, snooping: off}}]\nexpect:\n",
-            f"12:50: snooping {ALONE} mld: {{snooping: off}}",
+            f'12:50: snooping {ALONE} use "mld: {{snooping: off}}"',
         ),
         (
             IPV6, "expect:\n", "timeline: [{at: 9s, start_querier: sw1}]\nexpect:\n",
-            f"12:36: start_querier {ALONE} start_mld_querier",
+            f"12:36: start_querier {ALONE} use start_mld_querier",
         ),
         (
             FILE, ", profile: juniper-ex", "",
@@ -83,39 +83,42 @@ def test_a_file_that_says_what_it_means_has_none(tmp_path: Path, text: str) -> N
         ),
         (
             FILE, "speed: 100\n", "",
-            f"12:29: {LAB} 5 minutes of real time; with speed: 100 it takes 3 s",
+            f'12:29: {LAB} 5 minutes of real time; with "speed: 100" it takes 3 s',
         ),
         (
             FILE.replace("until: 300s, ", ""), "speed: 100\n", "duration: 10m\n",
-            f"3:11: {LAB} 10 minutes of real time; with speed: 100 it takes 6 s",
+            f'3:11: {LAB} 10 minutes of real time; with "speed: 100" it takes 6 s',
         ),
         (
             FILE, "count: 4, on: sw}", "count: 1, on: [sw1, sw2]}",
-            "8:23: n is one host, and 2 switches are named: no host is on sw2",
+            "8:23: n defines 1 host but lists 2 switches, so none of its hosts is connected to sw2",
         ),
         (
             FILE, "count: 4, on: sw}", "on: sw}",
-            "8:13: n is one host, and 2 switches are named: no host is on sw2",
+            "8:13: n defines 1 host but lists 2 switches, so none of its hosts is connected to sw2",
         ),
         (
             FILE, "239.192.0.1}", "239.192.0.1, ttl: 0}",
-            "11:36: with ttl: 0 datagrams to an IPv4 group never leave their host; with ttl: 1",
+            (
+'11:36: with "ttl: 0", datagrams to an IPv4 group never leave the sender; use "ttl: 1" to '
+'reach the subnet'
+),
         ),
         (
             FILE, "juniper-ex}", "netgear-m4300, querier: on}",
-            "6:53: snooping is off on sw1, and with it the querier: write snooping: on",
+            '6:53: the querier of sw1 does not run because snooping is off; set "snooping: on"',
         ),
         (
             FILE, "result: all", "result: {loss: {at_most: 100%}}",
-            "13:43: this can never fail: every share is from 0% to 100%",
+            "13:43: this expectation can never fail, because its bounds allow any value from 0% to 100%",
         ),
         (
             FILE, "deliver: totem, until: 300s, result: all", "load: non-members, at_least: 0%",
-            "13:5: this can never fail: every share is from 0% to 100%",
+            "13:5: this expectation can never fail, because its bounds allow any value from 0% to 100%",
         ),
         (
             FILE, "expect:\n  - {deliver: totem, until: 300s, result: all}\n", "",
-            "1:11: nothing is expected, so no run can pass or fail",
+            "1:11: the scenario has no expectations, so a run can neither pass nor fail",
         ),
     ],
 )  # fmt: skip
@@ -161,14 +164,14 @@ def test_steps_that_change_nothing_are_told(tmp_path: Path) -> None:
 
     found = warnings(tmp_path, text.replace("expect:", f"timeline:\n{timeline}expect:"))
 
-    assert [told for told in found if "no cable" not in told] == [
-        "15:28: the querier of sw2 is already off at that time: this step changes nothing",
-        "17:29: the querier of sw2 is already on at that time: this step changes nothing",
-        "18:23: the link n1 - sw1:p1 is already up at that time: this step changes nothing",
-        "20:25: the link sw1:p4 - sw2:p3 is already down at that time: this step changes nothing",
-        "22:29: the querier of core.10 is already on at that time: this step changes nothing",
-        "22:29: the querier of core.20 is already on at that time: this step changes nothing",
-        "23:33: the MLD querier of r is already on at that time: this step changes nothing",
+    assert [told for told in found if "is not connected" not in told] == [
+        "15:28: this step has no effect: the querier of sw2 is already off at that time",
+        "17:29: this step has no effect: the querier of sw2 is already on at that time",
+        "18:23: this step has no effect: the link n1 - sw1:p1 is already up at that time",
+        "20:25: this step has no effect: the link sw1:p4 - sw2:p3 is already down at that time",
+        "22:29: this step has no effect: the querier of core.10 is already on at that time",
+        "22:29: this step has no effect: the querier of core.20 is already on at that time",
+        "23:33: this step has no effect: the MLD querier of r is already on at that time",
     ]
 
 
@@ -189,20 +192,24 @@ def test_a_fix_that_expects_what_its_fault_expects_is_told(tmp_path: Path) -> No
 
     assert warnings(tmp_path, file.replace("RESULT", "all")) == []
     (told,) = warnings(tmp_path, file.replace("RESULT", "none"))
-    assert told.startswith("16:3: the fix querier-on expects the same as the fault as-shipped")
+    assert told.startswith(
+        "16:3: the fix variant querier-on has the same expectations as the fault variant as-shipped, "
+        "so this file cannot distinguish them"
+    )
     controls = file.replace("RESULT", "none").replace("role: fix", "role: control")
     assert warnings(tmp_path, controls) == []
 
 
 def test_one_host_cannot_be_on_two_switches(tmp_path: Path) -> None:
-    with pytest.raises(ScenarioError, match=r":8:13: n is one host .* count: 2, .* nics: "):
+    with pytest.raises(ScenarioError, match=r":8:13: n has only one interface .*count: 2.*nics: "):
         warnings(tmp_path, FILE.replace("count: 4, on: sw}", "on: [sw1, sw2]}"))
 
 
 def test_a_former_name_of_a_profile_is_told_with_the_reason(tmp_path: Path) -> None:
     (said,) = warnings(tmp_path, FILE.replace("juniper-ex", "linux-3.11"))
     assert said.startswith(
-        "6:29: linux-3.11 is the former name of linux-3.9, which filters though nobody asks"
+        "6:29: the profile linux-3.11 was renamed to linux-3.9, which filters multicast even without a "
+        "querier"
     )
     plan = build_all(tmp_path / "x.scenario.yaml")[0]
     assert {switch.profile for switch in plan.switches} == {"linux-3.9"}
@@ -211,4 +218,4 @@ def test_a_former_name_of_a_profile_is_told_with_the_reason(tmp_path: Path) -> N
 def test_a_querier_with_the_address_of_a_node_is_told(tmp_path: Path) -> None:
     file = FILE.replace("juniper-ex", "juniper-ex, querier: {address: 10.77.0.2}")
     first, _ = warnings(tmp_path, file)
-    assert first.endswith("the querier of sw1 has the address of n2, which ignores it")
+    assert first.endswith("the querier of sw1 uses the same address as n2, so n2 ignores its queries")

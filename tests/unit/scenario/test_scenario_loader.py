@@ -76,7 +76,7 @@ variants:
 """,
     )
     assert found == [
-        '5:33 "fast" is not a rate: write 10/s or 6/m, at most 10000/s',
+        '5:33 "fast" is not a valid rate; use a value such as 10/s or 6/m, up to 10000/s',
         '6:38 unknown key "siez"; did you mean "size"?',
     ]
 
@@ -141,15 +141,15 @@ def test_a_variant_adds_parameters_to_the_short_form(folder: Path) -> None:
         (
             "piar",
             (
-                '3:11 no topology "piar" is shipped or in a folder "topologies" here or above; '
-                'did you mean "pair"?'
+                '3:11 topology "piar" was not found among the built-in topologies or in a "topologies" '
+                'folder next to or above the scenario; did you mean "pair"?'
             ),
         ),
         ("{use: pair, nods: 3}", '3:23 "nods" is not a parameter of pair; did you mean "nodes"?'),
-        ("{use: pair, nodes: x}", '3:30 "nodes" is a whole number (as its default 2)'),
-        ("{nodes: 3}", '3:11 missing key "use": the name of the topology'),
-        ("./none.yaml", '3:11 there is no file "./none.yaml"'),
-        ("[pair]", '3:11 write a topology\'s name, or "use: name" and parameters'),
+        ("{use: pair, nodes: x}", '3:30 "nodes" must be an integer, like its default value 2'),
+        ("{nodes: 3}", '3:11 missing key "use", which specifies the name of the topology'),
+        ("./none.yaml", '3:11 the topology file "./none.yaml" does not exist'),
+        ("[pair]", '3:11 expected a topology name, or a mapping with "use: name" and parameters'),
     ],
 )
 def test_wrong_uses_of_topologies(folder: Path, use: str, message: str) -> None:
@@ -165,10 +165,10 @@ def test_mistakes_in_the_topology_stand_in_its_file(folder: Path) -> None:
 
 
 def test_what_is_no_scenario(tmp_path: Path) -> None:
-    with pytest.raises(ScenarioError, match="cannot be read"):
+    with pytest.raises(ScenarioError, match="cannot read the file"):
         load(tmp_path / "none.scenario.yaml")
     (tmp_path / "list.scenario.yaml").write_text("- 1\n", encoding="utf-8")
-    with pytest.raises(ScenarioError, match="a scenario consists of keys and values"):
+    with pytest.raises(ScenarioError, match="a scenario file must be a mapping"):
         load(tmp_path / "list.scenario.yaml")
 
 

@@ -25,7 +25,7 @@ def test_moment(text: object, fields: dict[str, object]) -> None:
 
 @pytest.mark.parametrize("text", ["lost + 10", "lost plus 10s", "5", 5, 5.5, True, None, [], {"offset_s": 1}])
 def test_moment_refused(text: object) -> None:
-    with pytest.raises(ValueError, match=r"moment|duration|write 260s"):
+    with pytest.raises(ValueError, match=r"valid time|duration|expected a time such as 260s"):
         values.parse_moment(text)
 
 
@@ -33,14 +33,14 @@ def test_rate() -> None:
     assert values.parse_rate("10/s") == 10
     assert values.parse_rate("6/m") == pytest.approx(0.1)
     for wrong in ("0/s", "10", 1.5, "1/ms1", "20/ms", "-1/s"):
-        with pytest.raises(ValueError, match="is not a rate"):
+        with pytest.raises(ValueError, match="is not a valid rate"):
             values.parse_rate(wrong)
 
 
 def test_share() -> None:
     assert values.parse_share("12.5%") == 0.125
     for wrong in ("101%", "0.5", 0.5, "half", None):
-        with pytest.raises(ValueError, match="is not a share"):
+        with pytest.raises(ValueError, match="is not a valid percentage"):
             values.parse_share(wrong)
 
 
@@ -62,10 +62,10 @@ def test_subnet() -> None:
     for wrong, sentence in [
         ("10.77.1.0/16", "did you mean 10.77.0.0/16"),
         ("10.77.0.0", "did you mean"),
-        ("10.77.0.0/31", "prefix that is not supported"),
-        ("239.0.0.0/16", "no addresses of hosts"),
-        ("0.0.0.0/8", "no addresses of hosts"),
-        ("ten", "write it as"),
+        ("10.77.0.0/31", "unsupported prefix length"),
+        ("239.0.0.0/16", "no usable host addresses"),
+        ("0.0.0.0/8", "no usable host addresses"),
+        ("ten", "use CIDR notation"),
     ]:
         with pytest.raises(ValueError, match=sentence):
             values.parse_subnet(wrong)
@@ -83,14 +83,12 @@ def test_who() -> None:
 
 def test_a_router_is_in_one_place() -> None:
     assert values.parse_router_place("sw1:p7") == "sw1:p7"
-    with pytest.raises(
-        ValueError, match="this is one interface: write one switch here, or one for each under nics"
-    ):
+    with pytest.raises(ValueError, match="specify a single switch, or define an interface for each switch"):
         values.parse_router_place(["sw1", "sw2"])
 
 
 def test_on_off() -> None:
     assert [values.parse_on_off(value) for value in ("on", "off", True, False)] == [True, False, True, False]
     for wrong in ("yes", 1, None, []):
-        with pytest.raises(ValueError, match="write on or off"):
+        with pytest.raises(ValueError, match="expected on or off"):
             values.parse_on_off(wrong)

@@ -19,12 +19,15 @@ def test_the_family_of_a_group_follows_from_how_it_is_written() -> None:
     ("written", "sentence"),
     [
         ("fd77::1", "is not a multicast group"),
-        ("ff01::1", "never leaves its host"),
-        ("ff10::1", "scope 0, which is reserved"),
+        ("ff01::1", "never leaves the host"),
+        ("ff10::1", "the reserved scope 0"),
         ("ff15::1::2", "is not an IPv6 address"),
-        ("ff02::1%eth0", "write ff02::1"),
-        ("239.192.3.20:5405", "has a port: write 239.192.3.20; a stream takes port: 5405"),
-        ("[ff15::1]:5405", "has a port: write ff15::1; a stream takes port: 5405"),
+        ("ff02::1%eth0", "use ff02::1"),
+        (
+            "239.192.3.20:5405",
+            'includes a port; use only 239.192.3.20 here, and set "port: 5405" on the stream',
+        ),
+        ("[ff15::1]:5405", 'includes a port; use only ff15::1 here, and set "port: 5405" on the stream'),
     ],
 )
 def test_what_cannot_be_a_group_on_a_wire(written: str, sentence: str) -> None:
@@ -35,9 +38,9 @@ def test_what_cannot_be_a_group_on_a_wire(written: str, sentence: str) -> None:
 def test_hosts_have_no_address_of_the_link_written() -> None:
     assert values6.parse_host_address6("fd77::9") == IPv6Address("fd77::9")
     for wrong, sentence in [
-        ("fe80::1", "follow from the MAC"),
-        ("::1", "not the address of a host"),
-        ("ff02::1", "not the address of a host"),
+        ("fe80::1", "derived from the MAC"),
+        ("::1", "not a valid host address"),
+        ("ff02::1", "not a valid host address"),
     ]:
         with pytest.raises(ValueError, match=sentence):
             values6.parse_host_address6(wrong)
@@ -62,11 +65,11 @@ def test_subnet() -> None:
     for wrong, sentence in [
         ("fd77::1/64", "did you mean fd77::/64"),
         ("fd77::", "did you mean fd77::/64"),
-        ("fd77::/97", "prefix that is not supported"),
-        ("fe80::/64", "no addresses that hosts"),
-        ("ff15::/64", "no addresses that hosts"),
-        ("10.77.0.0/16", "write it as"),
-        ("ten", "write it as"),
+        ("fd77::/97", "unsupported prefix length"),
+        ("fe80::/64", "no usable host addresses"),
+        ("ff15::/64", "no usable host addresses"),
+        ("10.77.0.0/16", "use CIDR notation"),
+        ("ten", "use CIDR notation"),
     ]:
         with pytest.raises(ValueError, match=sentence):
             values6.parse_subnet6(wrong)

@@ -22,13 +22,18 @@ class ClusterReader(Reader):
         if tool is None or at_s is None or not self.moments.in_time(at_s, (*loc, "at"), self.duration_s):
             return None
         if not isinstance(tool, PlanCorosync):
-            self.mistakes.add((*loc, "cluster"), f"{tool.name} is {tool.program}, which forms no cluster")
+            self.mistakes.add(
+                (*loc, "cluster"), f"{tool.name} runs {tool.program}, which does not form a cluster"
+            )
             return None
         since_s = 0.0
         if written.since is not None:
             since_s = self.moments.at_s(written.since, (*loc, "since")) or 0.0
             if since_s >= at_s:
-                self.mistakes.add((*loc, "since"), f"{seconds(since_s)} is not before {seconds(at_s)}")
+                self.mistakes.add(
+                    (*loc, "since"),
+                    f'"since" ({seconds(since_s)}) must be earlier than "at" ({seconds(at_s)})',
+                )
         members = None
         if isinstance(written.ring, dict):
             members = tuple(self._members(tool, written.ring, (*loc, "ring")))
@@ -61,6 +66,6 @@ class ClusterReader(Reader):
 
     def _nodes(self, tool: PlanCorosync, written: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
         found = self.names.who(written, loc, self.mistakes, everyone=tool.hosts)
-        if strangers := [name for name in found if name not in tool.hosts]:
-            self.mistakes.add(loc, f"{', '.join(strangers)}: not in the cluster {tool.name}")
+        if outsiders := [name for name in found if name not in tool.hosts]:
+            self.mistakes.add(loc, f"the cluster {tool.name} does not include {', '.join(outsiders)}")
         return found

@@ -26,13 +26,15 @@ class FoundReader(Reader):
         if tool is None:
             return None
         if not isinstance(tool, PlanDiscovery):
-            message = f"{tool.name} is {tool.program}, whose nodes do not look for each other"
+            message = f"{tool.name} runs {tool.program}, which does not perform peer discovery"
             self.mistakes.add((*loc, "found"), message)
             return None
         hosts = self._nodes(tool, written.by, (*loc, "by"))
         others = self._nodes(tool, written.others, (*loc, "others"))
         if not hosts and len(self.mistakes) == before:
-            self.mistakes.add((*loc, "by"), "nobody is left to look for others")
+            self.mistakes.add(
+                (*loc, "by"), '"by" selects no nodes; specify at least one node that performs the discovery'
+            )
         by_s = judged_at_s(tool, hosts, written.within)
         self.moments.in_time(by_s, (*loc, "within"), self.duration_s)
         if len(self.mistakes) > before:
@@ -43,6 +45,6 @@ class FoundReader(Reader):
 
     def _nodes(self, tool: PlanDiscovery, written: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
         found = self.names.who(written, loc, self.mistakes, everyone=tool.hosts)
-        if strangers := [name for name in found if name not in tool.hosts]:
-            self.mistakes.add(loc, f"{', '.join(strangers)}: not among the nodes of {tool.name}")
+        if outsiders := [name for name in found if name not in tool.hosts]:
+            self.mistakes.add(loc, f"the discovery {tool.name} does not include {', '.join(outsiders)}")
         return found

@@ -80,7 +80,7 @@ class Expectations:
         self._moments = moments
         self._mistakes = mistakes
 
-    # --- how long -------------------------------------------------------------------------------------------
+    # --- duration -------------------------------------------------------------------------------------------
 
     def horizon_s(self, streams: Streams) -> tuple[float, float]:
         """Return the latest time that any expectation refers to, and the longest period of their streams."""
@@ -137,7 +137,7 @@ class Expectations:
                 self._mistakes.add((*loc, "groups"), f"{name} is not sent to {group}")
         return tuple(stream for stream in found if stream.group in written.groups)
 
-    # --- what -----------------------------------------------------------------------------------------------
+    # --- expectation types ----------------------------------------------------------------------------------
 
     def read(
         self, streams: Streams, joiners: frozenset[tuple[str, int]], duration_s: float
@@ -199,11 +199,11 @@ class Expectations:
             case Reports():
                 return reader(ReportReader).read(written, loc, where)
             case ClusterState():
-                from multicast_harness.plan.checks.cluster_states import ClusterReader  # noqa: PLC0415  few have one
+                from multicast_harness.plan.checks.cluster_states import ClusterReader  # noqa: PLC0415  only needed for clusters
 
                 return reader(ClusterReader).read(written, loc, where)
             case Found():
-                from multicast_harness.plan.checks.discovered_nodes import FoundReader  # noqa: PLC0415  most have no such nodes
+                from multicast_harness.plan.checks.discovered_nodes import FoundReader  # noqa: PLC0415  only needed for discovery
 
                 return reader(FoundReader).read(written, loc, where)
             case _:
@@ -282,9 +282,9 @@ class Expectations:
             if not names:
                 self._mistakes.add(row_loc, f"{sender} does not send {stream.name}", key=True)
             hears = self._names.who(who, row_loc, self._mistakes, everyone=everyone)
-            strangers = [name for name in hears if name not in everyone]
-            if strangers:
-                message = f"this expectation does not look at {', '.join(strangers)}"
+            outsiders = [name for name in hears if name not in everyone]
+            if outsiders:
+                message = f"the receivers of this expectation do not include {', '.join(outsiders)}"
                 self._mistakes.add(row_loc, message)
             for name in names:
                 rows[name] = tuple(other for other in hears if other != name)
@@ -321,7 +321,8 @@ class Expectations:
         if by_s >= subject.until_s:
             self._mistakes.add(
                 (*loc, "within"),
-                f"{seconds(by_s)} is not before the window's end, {seconds(subject.until_s)}",
+                f"the recovery deadline ({seconds(by_s)}) must be before the end of the time window "
+                f"({seconds(subject.until_s)})",
             )
         else:
             self._check_evidence(judged, by_s, subject.until_s, loc)
@@ -333,7 +334,8 @@ class Expectations:
         at_most_s = UNBOUNDED if written.at_most is None else written.at_most
         if at_most_s < period_s * (1 - ROUNDING):
             message = (
-                f"{written.silence} is sent every {seconds(period_s)}: there is always a silence of that"
+                f"at_most cannot be met: {written.silence} is sent every {seconds(period_s)}, so there is "
+                "always a gap of that length"
             )
             self._mistakes.add((*loc, "at_most"), message)
         return ExpectSilence(
@@ -347,15 +349,20 @@ class Expectations:
         if earliest_s is None or latest_s is None:
             return None
         if latest_s <= earliest_s:
-            self._mistakes.add(place, f"{seconds(latest_s)} is not after {seconds(earliest_s)}")
+            self._mistakes.add(
+                place,
+                f"the end of the range ({seconds(latest_s)}) must be after its start ({seconds(earliest_s)})",
+            )
         elif earliest_s < subject.from_s or latest_s >= subject.until_s:
             window = f"{seconds(subject.from_s)} to {seconds(subject.until_s)}"
             self._mistakes.add(
-                place, f"it must lie within the window, {window}, and leave time to see the end"
+                place,
+                f'"between" must lie within the time window ({window}) and end before it, so that the stop '
+                "can be observed",
             )
         return ExpectStop(where=where, subject=subject, earliest_s=earliest_s, latest_s=latest_s)
 
-    # --- whom and when --------------------------------------------------------------------------------------
+    # --- hosts and time windows -----------------------------------------------------------------------------
 
     def _subject(
         self,
@@ -367,7 +374,7 @@ class Expectations:
     ) -> Subject | None:
         if not judged:
             if isinstance(written, Load) and written.stream is None:
-                self._mistakes.add(loc, "there is no multicast traffic to look at")
+                self._mistakes.add(loc, "the scenario has no multicast traffic for this expectation to check")
             return None
         key = "load" if isinstance(written, Load) else "to"
         audience, names = self._audience(
@@ -395,12 +402,14 @@ class Expectations:
         if len(written) == 1 and written[0] in _AUDIENCES:
             audience = _AUDIENCES[written[0]]
             if audience is Audience.ROUTER_PORTS and not self._names.routers:
-                self._mistakes.add(loc, "the network has no routers, so this looks at no host")
+                self._mistakes.add(loc, '"router-ports" selects no hosts because the network has no routers')
             return audience, ()
         before = len(self._mistakes)
         names = self._names.who(written, loc, self._mistakes, everyone=self._names.nodes)
         if not names and len(self._mistakes) == before:
-            self._mistakes.add(loc, "no host is left: write members, non-members, router-ports or names")
+            self._mistakes.add(
+                loc, "no hosts are selected; use members, non-members, router-ports or host names"
+            )
         return Audience.NAMED, names
 
     def _senders(
@@ -412,11 +421,13 @@ class Expectations:
         before = len(self._mistakes)
         place = (*loc, "senders")
         senders = self._names.who(written.senders, place, self._mistakes, everyone=everyone)
-        strangers = [sender for sender in senders if sender not in everyone]
-        if strangers:
-            self._mistakes.add(place, f"{', '.join(strangers)} does not send {judged[0].name}")
+        outsiders = [sender for sender in senders if sender not in everyone]
+        if outsiders:
+            self._mistakes.add(place, f"{judged[0].name} is not sent by {', '.join(outsiders)}")
         elif not senders and everyone and len(self._mistakes) == before:
-            self._mistakes.add(place, f"no sender is left: {judged[0].name} is sent by {', '.join(everyone)}")
+            self._mistakes.add(
+                place, f"no senders are selected; {judged[0].name} is sent by {', '.join(everyone)}"
+            )
         return senders
 
     def _window(
@@ -434,7 +445,8 @@ class Expectations:
         if until_s <= from_s and (written.until is not None or from_s <= duration_s):
             place = (*loc, "until") if written.until is not None else loc
             self._mistakes.add(
-                place, f"the window is empty: it begins at {seconds(from_s)} and ends at {seconds(until_s)}"
+                place,
+                f"the time window is empty: it starts at {seconds(from_s)} and ends at {seconds(until_s)}",
             )
             return None
         in_time = (
@@ -451,7 +463,7 @@ class Expectations:
             due[stream.name] = due.get(stream.name, False) or sends
         for name in (name for name, sends in due.items() if not sends):
             window = f"from {seconds(from_s)} to {seconds(until_s)}"
-            self._mistakes.add(loc, f"no datagram of {name} is due {window}")
+            self._mistakes.add(loc, f"there is nothing to check, because {name} sends no datagrams {window}")
 
 
 def _stream_of(written: _StreamWindow) -> tuple[str, str]:

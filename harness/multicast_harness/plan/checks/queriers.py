@@ -33,7 +33,9 @@ class QuerierReader(Reader):
         at_s = self.moments.at_s(written.at, (*loc, "at"))
         place = (*loc, "router")
         if self._is_switch(written.router):
-            self.mistakes.add(place, f"{written.router} is a switch: write switch: {written.router}")
+            self.mistakes.add(
+                place, f'{written.router} is a switch, not a router; use "switch: {written.router}" instead'
+            )
             return None
         known = self.names.known("router", written.router, self.names.hosts, place, self.mistakes)
         host = next((one for one in self.network.hosts if known and one.name == written.router), None)
@@ -44,8 +46,9 @@ class QuerierReader(Reader):
             if seen[dialect] is not None and dialect not in host.querier:
                 self.mistakes.add(
                     (*loc, key),
-                    f"{host.name} has no querier of {dialect.name}, so it knows of no other: "
-                    f"count what it hears, queries: {host.name}, or write {key}: off at {host.name}",
+                    f"{host.name} has no {dialect.name} querier, so it does not track the querier election; "
+                    f'count the queries that it receives with "queries: {host.name}", or set "{key}: off" '
+                    f"on {host.name}",
                 )
                 return None
         judged = {dialect: one for dialect, one in seen.items() if one is not None}
@@ -61,11 +64,16 @@ class QuerierReader(Reader):
         before = len(self.mistakes)
         place = (*loc, "queries")
         if switches := [name for name in written.queries if self._is_switch(name)]:
-            self.mistakes.add(place, f"queries are counted at hosts: name one that is on {switches[0]}")
+            self.mistakes.add(
+                place,
+                f"queries can only be counted on hosts; specify a host that is connected to {switches[0]}",
+            )
             return None
         hosts = self.names.who(written.queries, place, self.mistakes, everyone=self.names.nodes)
         if not hosts and len(self.mistakes) == before:
-            self.mistakes.add(place, "no host is left to which queries could come")
+            self.mistakes.add(
+                place, "no hosts are selected; specify at least one host on which to count queries"
+            )
         window = self._window(written, loc)
         addresses = None
         if written.source is not None:
@@ -100,7 +108,7 @@ class QuerierReader(Reader):
             return None
         if until_s <= from_s:
             place = loc if written.until is None else (*loc, "until")
-            text = f"the window is empty: it begins at {seconds(from_s)} and ends at {seconds(until_s)}"
+            text = f"the time window is empty: it starts at {seconds(from_s)} and ends at {seconds(until_s)}"
             self.mistakes.add(place, text)
             return None
         in_time = self.moments.in_time(until_s, (*loc, "until"), self.duration_s)
@@ -113,7 +121,11 @@ class QuerierReader(Reader):
         except ValueError:
             return self._addresses_of(source, dialect, loc)
         if not dialect.speaks(address):
-            self.mistakes.add(loc, f"no query of {dialect.name} comes from {address}")
+            self.mistakes.add(
+                loc,
+                f"{address} is an IPv{address.version} address, so it cannot be the source of "
+                f"{dialect.name} queries",
+            )
         return (address,)
 
     def _addresses_of(self, source: str, dialect: Dialect, loc: Loc) -> tuple[Address, ...]:
@@ -126,6 +138,8 @@ class QuerierReader(Reader):
         found += [querier.config.address for querier in hosts if querier is not None]
         if devices and not found and self.network.complete:
             self.mistakes.add(
-                loc, f"{source} has no querier of {dialect.name}; of forged queries write the address"
+                loc,
+                f"{source} has no {dialect.name} querier; to count forged queries, specify their source "
+                "address",
             )
         return tuple(dict.fromkeys(found))

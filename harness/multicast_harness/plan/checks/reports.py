@@ -51,23 +51,26 @@ class ReportReader(Reader):
     def _check_cast(self, tool: PlanTool, written: Reports, loc: Loc) -> None:
         for key in () if tool.asks else _NOT_COUNTED:
             if getattr(written, key) is not None:
-                message = f"{tool.program} asks nobody: it cannot say what is missing"
+                message = f'{tool.program} does not send requests, so it cannot report "{key}"'
                 self.mistakes.add((*loc, key), message)
         casts = [cast.value for cast in tool.casts]
         if written.by not in casts:
-            message = f"{tool.name} has no answers by {written.by}: write by: {' or '.join(casts)}"
+            message = f'{tool.name} receives no {written.by} replies; set "by" to {" or ".join(casts)}'
             self.mistakes.add((*loc, "by"), message)
 
     def _check_time(self, tool: PlanTool, loc: Loc) -> None:
         """Reject a test that is cut short, because its report would not describe the specified test."""
         if tool.stop_s < tool.asks_until_s < math.inf:
             until, end = seconds(tool.asks_until_s), seconds(tool.stop_s)
-            self.mistakes.add((*loc, "reports"), f"{tool.name} asks until {until} and is ended at {end}")
+            self.mistakes.add(
+                (*loc, "reports"),
+                f"{tool.name} is stopped at {end}, but needs until {until} to send all of its requests",
+            )
 
     def _hosts(self, tool: PlanTool, written: Reports, loc: Loc) -> tuple[str, ...]:
         place = (*loc, "to")
         hosts = self.names.who(written.to, place, self.mistakes, everyone=tool.hosts)
-        self._check_strangers(hosts, tool.hosts, place, f"does not run {tool.name}")
+        self._check_strangers(hosts, tool.hosts, place, f"{tool.name} does not run on")
         return hosts
 
     def _peers(self, tool: PlanTool, written: Reports, hosts: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
@@ -82,17 +85,17 @@ class ReportReader(Reader):
             return self.names.who(written.senders, place, self.mistakes, everyone=self.names.nodes)
         asked = tuple(dict.fromkeys(peer for host in tool.hosts for peer in tool.peers_of(host)))
         peers = self.names.who(written.senders, place, self.mistakes, everyone=asked)
-        self._check_strangers(peers, asked, place, f"is not asked by {tool.name}")
+        self._check_strangers(peers, asked, place, f"{tool.name} does not send requests to")
         if len(hosts) == 1 and peers == hosts:
-            self.mistakes.add(place, "no report is about the node itself")
+            self.mistakes.add(place, "a node does not report on itself; specify a different sender")
         return peers
 
     def _check_strangers(self, named: tuple[str, ...], known: tuple[str, ...], place: Loc, what: str) -> None:
-        strangers = [name for name in named if name not in known]
-        if strangers:
-            self.mistakes.add(place, f"{', '.join(strangers)} {what}")
+        outsiders = [name for name in named if name not in known]
+        if outsiders:
+            self.mistakes.add(place, f"{what} {', '.join(outsiders)}")
         elif not named and known:
-            self.mistakes.add(place, f"nobody: there are {', '.join(known)}")
+            self.mistakes.add(place, f"no nodes are selected; available: {', '.join(known)}")
 
     def _last(self, written: Reports, loc: Loc) -> tuple[float, float] | None:
         if written.last is None:
@@ -104,7 +107,9 @@ class ReportReader(Reader):
         if begin_s is None or end_s is None:
             return None
         if end_s <= begin_s:
-            self.mistakes.add(place, f"{seconds(end_s)} is not after {seconds(begin_s)}")
+            self.mistakes.add(
+                place, f"the end of the range ({seconds(end_s)}) must be after its start ({seconds(begin_s)})"
+            )
         return begin_s, end_s
 
 

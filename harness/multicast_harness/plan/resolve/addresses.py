@@ -112,12 +112,14 @@ class AddressPlan:
 
     def objection(self, device: str, address: IPv4Address) -> str:
         """Return the error message for an address that is not a valid host address in the subnet."""
-        cannot = f"{device} cannot have {address}"
+        cannot = f"{device} cannot use the address {address}"
         if address in self.subnet or not _is_of_hosts(address):
             return f"{cannot}: it is not a host address in {self.subnet}"
         prefix = min(self.subnet.prefixlen, _A_USUAL_SUBNET)
         there = IPv4Network((address, prefix), strict=False)
-        return f"{cannot}: it is outside of network.subnet, {self.subnet}; write subnet: {there} there"
+        return (
+            f'{cannot}: it is outside network.subnet ({self.subnet}); set "subnet: {there}" under "network"'
+        )
 
 
 def _is_of_hosts(address: IPv4Address) -> bool:

@@ -155,8 +155,8 @@ class Names:
             return True
         if several := self.expanded(name, among):
             them = f"{', '.join(several[:3])}{', ...' * (len(several) > 3)}"
-            cure = f"write {them}" if len(several) == 1 else "name one of them"
-            mistakes.add(loc, f"{name} stands for {them}: {cure}")
+            hint = f"use {them}" if len(several) == 1 else "specify one of them"
+            mistakes.add(loc, f"expected a single device name, but {name} expands to {them}; {hint}")
         else:
             mistakes.add_unknown(loc, kind, name, among)
         return False
@@ -165,8 +165,8 @@ class Names:
 def _unknown(kind: str, name: str, known: Iterable[str]) -> str:
     """Return the error message for an unknown name, suggesting the closest known name."""
     names = tuple(known)
-    listed = f"; there are: {', '.join(names)}" if 0 < len(names) <= 8 else ""
-    return f'no {kind} "{name}"{closest(name, names) or listed or "; there are none" * (not names)}'
+    listed = f"; available: {', '.join(names)}" if 0 < len(names) <= 8 else ""
+    return f'unknown {kind} "{name}"{closest(name, names) or listed or "; none are defined" * (not names)}'
 
 
 def read_names(network: Network, mistakes: Mistakes) -> Names:
@@ -177,7 +177,7 @@ def read_names(network: Network, mistakes: Mistakes) -> Names:
 
     def expand(section: str, name: str, count: int | None) -> tuple[str, ...]:
         if name in RESERVED:
-            message = f'"{name}" is a reserved word: choose another name'
+            message = f'"{name}" is a reserved word; choose another name'
             mistakes.add(("network", section, name), message, key=True, certain=True)
         if objection := _objection(name, count):
             mistakes.add(("network", section, name), objection, key=True, certain=True)
@@ -186,8 +186,12 @@ def read_names(network: Network, mistakes: Mistakes) -> Names:
             several[name] = names
         for new in names:
             if new in taken:
-                mistakes.add(("network", section, name), f"the name {new} is taken by {taken[new]}", key=True)
-            taken[new] = f"{section}: {name}"
+                mistakes.add(
+                    ("network", section, name),
+                    f"the name {new} is already used by the entry {taken[new]}",
+                    key=True,
+                )
+            taken[new] = f"{section}.{name}"
         return names
 
     levels: list[tuple[str, ...]] = []
@@ -260,9 +264,15 @@ def _objection(name: str, count: int | None) -> str:
     """Return an error message if the dots in a device name make it invalid, or "" otherwise."""
     switch, vlan = split_vlan(name)
     if vlan:
-        return f'"{name}" would be VLAN {vlan} of {switch}: write {switch}-{vlan}'
+        return (
+            f'"{name}" is not a valid device name, because it means VLAN {vlan} of {switch}; use '
+            f"{switch}-{vlan} instead"
+        )
     if count is not None and "." in name:
-        return f"with count this would be {name}1: write a name without dots, or an entry for each"
+        return (
+            f'"count" cannot be used with a name that contains dots, because it would create {name}1; use a '
+            "name without dots, or a separate entry for each device"
+        )
     return ""
 
 
@@ -272,10 +282,13 @@ def _check_numbers(network: Network, mistakes: Mistakes) -> None:
     devices = (*network.switches.values(), *network.bridges.values())
     switches = sum((one.count or 1) * len(one.vlans or (None,)) for one in devices)
     if nodes > MOST_NODES:
-        mistakes.add(("network", "nodes"), f"{nodes} nodes; at most {MOST_NODES} can be planned")
+        mistakes.add(("network", "nodes"), f"too many nodes: got {nodes}, but the maximum is {MOST_NODES}")
     if switches > MOST_SWITCHES:
         section = "switches" if network.switches else "bridges"
-        message = f"{switches} switches (each VLAN counts); at most {MOST_SWITCHES} can be planned"
+        message = (
+            f"too many switches: got {switches} (each VLAN counts as a switch), but the maximum is "
+            f"{MOST_SWITCHES}"
+        )
         mistakes.add(("network", section), message)
     if nodes > MOST_NODES or switches > MOST_SWITCHES:
         mistakes.raise_all()

@@ -22,9 +22,7 @@ class Moments:
             if step.name is None:
                 continue
             if step.name in self._steps:
-                mistakes.add(
-                    ("timeline", index, "name"), f'there is already a step "{step.name}"', certain=True
-                )
+                mistakes.add(("timeline", index, "name"), f'duplicate step name "{step.name}"', certain=True)
             self._steps.setdefault(step.name, (index, step.at))
         for name in self._steps:
             self._resolve(name)
@@ -65,7 +63,9 @@ class Moments:
                 waiting = waiting or [name]
             elif before in waiting:
                 ring = " -> ".join((*waiting[waiting.index(before) :], before))
-                self._mistakes.add(("timeline", index, "at"), f"these steps refer to each other: {ring}")
+                self._mistakes.add(
+                    ("timeline", index, "at"), f"the times of these steps form a circular reference: {ring}"
+                )
                 self._at_s.update(dict.fromkeys(waiting))
             else:
                 waiting.append(before)

@@ -43,9 +43,9 @@ from multicast_harness.plan.types.tools import Made, PlanTool
 from multicast_harness.scenario.source.duration import text as seconds
 
 _ABOVE = {
-    GroupLimit.REFUSE: "refuses more",
-    GroupLimit.SNOOPING_OFF: "floods above",
-    GroupLimit.ALL_TO_PORT: "above a port gets all",
+    GroupLimit.REFUSE: "then rejects new groups",
+    GroupLimit.SNOOPING_OFF: "then floods all multicast",
+    GroupLimit.ALL_TO_PORT: "then forwards all groups to a port that is over its limit",
 }
 SHOWN = 8
 """The longest list of names that is printed in full. Longer lists show only the first and last name."""
@@ -114,7 +114,7 @@ def _lines(plan: Plan) -> Iterator[str]:
     real = f", {seconds(plan.duration_s / plan.speed)} in the lab" if plan.speed != 1 else ""
     yield f"  {seconds(plan.duration_s)} at speed {plan.speed:g}{real}; seed {plan.seed}{role}"
     if plan.quirk:
-        yield f"  model and kernel may part: {plan.quirk}"
+        yield f"  model and kernel may diverge: {plan.quirk}"
     for switch in plan.switches:
         yield ""
         yield from _switch(switch, plan.speed)
@@ -140,7 +140,7 @@ def _lines(plan: Plan) -> Iterator[str]:
         name = f" ({action.name})" if action.name else ""
         yield f"  {seconds(action.at_s):>10}  {action.text}{name}"
     if not plan.actions:
-        yield "  nothing changes"
+        yield "  no steps"
     yield "expectations"
     for expectation in plan.expectations:
         yield f"  {_expectation(expectation)}"
@@ -176,7 +176,7 @@ def _ports(switch: PlanSwitch) -> Iterator[str]:
 _STATES = {
     (False, False): "down",
     (False, True): "blocked by the spanning tree",
-    (True, True): "stands by",
+    (True, True): "standby",
 }
 """The description of an inactive link, keyed by (up, blocked)."""
 
@@ -199,7 +199,7 @@ def _links(plan: Plan) -> Iterator[str]:
             word = "VLAN" if len(vlans) == 1 else "VLANs"
             carried = "" if vlans == [None] else f", {word} {' '.join(map(str, vlans))}"
         else:
-            carried = f", joins {first.a[0]} and {first.b[0]}"
+            carried = f", connects {first.a[0]} and {first.b[0]}"
         mtu = f"{first.mtu}" if first.mtu == first.b_mtu else f"{first.mtu} and {first.b_mtu}"
         yield f"{a} - {b}{carried}, MTU {mtu}{state}"
 
@@ -220,7 +220,7 @@ def _before(dialect: Dialect) -> str:
 
 def _behaviour(behaviour: SnoopingConfig, speed: float) -> Iterator[str]:
     if not behaviour.snooping:
-        yield "snooping: off, multicast goes to all ports"
+        yield "snooping: off, multicast is flooded to all ports"
         return
     flood = behaviour.flood_until.value.replace("-", " ")
     rule = behaviour.unregistered.value.replace("-", " ")
@@ -240,49 +240,50 @@ def _behaviour(behaviour: SnoopingConfig, speed: float) -> Iterator[str]:
 def _rules(behaviour: SnoopingConfig) -> Iterator[str]:
     """Yield descriptions of the switch's special rules, if any."""
     if behaviour.lookup is Lookup.MAC:
-        yield "looks up MAC addresses"
+        yield "forwards by MAC address"
     if behaviour.newest_version < behaviour.dialect.records_version:
-        yield f"reads no {behaviour.dialect.name}v{behaviour.newest_version + 1}"
+        yield f"does not support {behaviour.dialect.name}v{behaviour.newest_version + 1}"
     if behaviour.source_filtering:
         yield "filters by source"
     if behaviour.floods_link_groups and behaviour.dialect is Dialect.MLD:
-        yield "groups of the link to every port"
+        yield "floods link-local groups to all ports"
     if not behaviour.any_source_in_ssm:
-        yield "no joins of any source in the SSM range"
+        yield "ignores any-source joins in the SSM range"
     yield from _port_rules(behaviour)
     if behaviour.checks:
         yield f"checks {', '.join(check.value for check in behaviour.checks)}"
-    limits = ((behaviour.most_groups, ""), (behaviour.most_groups_per_port, " a port"))
+    limits = ((behaviour.most_groups, ""), (behaviour.most_groups_per_port, " per port"))
     for most, where in limits:
         if most:
             above = _ABOVE[behaviour.above_most_groups]
-            yield f"{most} groups{where}, {above}"
+            yield f"at most {most} groups{where}, {above}"
     yield from _relaying(behaviour)
 
 
 def _port_rules(behaviour: SnoopingConfig) -> Iterator[str]:
     """Yield descriptions of the per-port settings."""
     if behaviour.fast_leave_ports:
-        yield f"fast leave at {', '.join(sorted(behaviour.fast_leave_ports))}"
+        yield f"fast leave on {', '.join(sorted(behaviour.fast_leave_ports))}"
     if behaviour.no_unregistered_ports:
-        yield f"no unregistered groups at {', '.join(sorted(behaviour.no_unregistered_ports))}"
+        yield f"does not flood unregistered groups to {', '.join(sorted(behaviour.no_unregistered_ports))}"
     if behaviour.storm_control:
         yield f"storm control {limits_in_words(behaviour.storm_control)}"
     if behaviour.static_groups:
         yield f"static groups {in_port_order(behaviour.static_groups)}"
     if behaviour.refused_groups:
-        yield f"refuses {in_port_order(behaviour.refused_groups)}"
+        yield f"ignores reports for {in_port_order(behaviour.refused_groups)}"
 
 
 def _relaying(behaviour: SnoopingConfig) -> Iterator[str]:
     if behaviour.learn_router_from_pim:
-        yield "router ports from PIM"
+        yield "learns router ports from PIM hellos"
     if behaviour.relay_reports_to is RelayTo.ALL:
-        yield "reports to all ports"
+        yield "forwards reports to all ports"
     if behaviour.relay_records_to is RelayTo.ALL:
-        yield "reports with sources and leaves to all ports"
+        version = f"{behaviour.dialect.name}v{behaviour.dialect.records_version}"
+        yield f"forwards {version} reports and leave messages to all ports"
     if not behaviour.group_queries:
-        yield "ignores queries for a group"
+        yield "ignores group-specific queries"
     if behaviour.report_suppression:
         yield "suppresses reports"
     if behaviour.on_topology_change is not TopologyChange.NOTHING:
@@ -296,10 +297,10 @@ def _querier(querier: QuerierConfig, speed: float) -> str:
         f"response {_timer(querier.max_response_s, speed)}, "
         f"startup {querier.startup_query_count} x {startup}, "
         f"other querier {_timer(querier.other_querier_present_interval_s, speed)}"
-        f"{f', after {_timer(querier.start_delay_s, speed)}' if querier.start_delay_s else ''}"
-        f"{'' if querier.yields else ', yields to nobody'}"
+        f"{f', start delay {_timer(querier.start_delay_s, speed)}' if querier.start_delay_s else ''}"
+        f"{'' if querier.yields else ', never yields'}"
         f"{'' if querier.router_alert else ', no router alert'}"
-        f"{f', ignores queries {_doubts(querier.ignores)}' if querier.ignores else ''}"
+        f"{f', ignores queries ({_doubts(querier.ignores)})' if querier.ignores else ''}"
     )
 
 
@@ -310,7 +311,7 @@ def _doubts(ignored: tuple[IgnoredQuery, ...]) -> str:
 def _timer(interval_s: float, speed: float) -> str:
     """Format a timer as ``260 s``, or with the lab time as ``260 s (2.6 s)`` if ``speed`` is not 1."""
     if interval_s == 0:
-        return "for ever"
+        return "never expires"
     return seconds(interval_s) if speed == 1 else f"{seconds(interval_s)} ({seconds(interval_s / speed)})"
 
 
@@ -327,7 +328,7 @@ def _host(host: PlanHost, plan: Plan) -> Iterator[str]:
         words.append(f"{host.address6} {host.link_local}")
     words += [f"{dialect.name}v{version} only" for dialect, version in host.forced_version.items()]
     if host.most_memberships:
-        words.append(f"at most {host.most_memberships} groups a socket")
+        words.append(f"at most {host.most_memberships} groups per socket")
     if host.kind is PeerKind.ROUTER:
         words.append("router")
     yield ", ".join(words)
@@ -335,16 +336,16 @@ def _host(host: PlanHost, plan: Plan) -> Iterator[str]:
         does = _querier(querier.config, plan.speed) if querier.on else "off"
         yield f"  {_before(dialect)}querier: {does}"
     for one in host.emulated.values():
-        yield f"  {one.dialect.name} by the harness: {_emulated(one, plan.speed)}"
+        yield f"  emulated {one.dialect.name}: {_emulated(one, plan.speed)}"
 
 
 def _route(route: PlanRoute, plan: Plan) -> str:
-    """Describe a route, e.g. ``r1 passes on from eth0 to eth1: every group``."""
+    """Describe a route, e.g. ``r1 forwards from eth0 to eth1: all groups``."""
     heard, out = plan.host(route.came_in), plan.host(route.goes_out)
-    groups = "every group" if route.first is None else f"{route.first} to {route.last}"
+    groups = "all groups" if route.first is None else f"{route.first} to {route.last}"
     groups = str(route.first) if route.first is not None and route.first == route.last else groups
     above = f", with a TTL above {route.ttl_threshold}" if route.ttl_threshold > 1 else ""
-    return f"{heard.node or heard.name} passes on from {heard.interface} to {out.interface}: {groups}{above}"
+    return f"{heard.node or heard.name} forwards from {heard.interface} to {out.interface}: {groups}{above}"
 
 
 def _emulated(host: HostConfig, speed: float) -> str:
@@ -353,49 +354,48 @@ def _emulated(host: HostConfig, speed: float) -> str:
     words += [
         text
         for differs, text in (
-            (not host.reports, "never reports"),
-            (not host.answers_queries, "never answers"),
-            (not host.leaves, "leaves without a word"),
-            (host.reports_to is not None, f"reports to {host.reports_to}"),
+            (not host.reports, "never sends reports"),
+            (not host.answers_queries, "never answers queries"),
+            (not host.leaves, "sends no leave messages"),
+            (host.reports_to is not None, f"sends reports to {host.reports_to}"),
             (not host.router_alert, "no router alert"),
             (host.hops != 1, f"{'TTL' if host.dialect is Dialect.IGMP else 'hop limit'} {host.hops}"),
         )
         if differs
     ]
     if host.extra_delay_s:
-        words.append(f"answers {_timer(host.extra_delay_s, speed)} late")
+        words.append(f"delays responses by {_timer(host.extra_delay_s, speed)}")
     if host.ignores:
-        words.append(f"ignores queries {_doubts(host.ignores)}")
+        words.append(f"ignores queries ({_doubts(host.ignores)})")
     return ", ".join(words)
 
 
 def _stream(stream: PlanStream) -> str:
     start = seconds(stream.start_s)
-    rate = f"one every {seconds(stream.period_s)}, {stream.size} bytes, TTL {stream.ttl}"
+    rate = f"one datagram every {seconds(stream.period_s)}, {stream.size} bytes, TTL {stream.ttl}"
     times = f"from {start} to {seconds(stream.stop_s)}"
     if stream.cast is Cast.UNICAST:
         between = f"unicast port {stream.port}: {_who(stream.senders)}"
         return f"{stream.number} {stream.name} {between}, {rate}, {times}"
-    sources = "from each sender alone" if stream.source_specific else "from anybody"
+    sources = "source-specific" if stream.source_specific else "any source"
     group = stream.group if isinstance(stream.group, IPv4Address) else f"[{stream.group}]"
     return (
-        f"{stream.number} {stream.name} {group}:{stream.port}: "
-        f"from {_who(stream.senders)}, {rate}, {times}; "
-        f"members at the start: {_who(stream.receivers)} ({sources})"
+        f"{stream.number} {stream.name} {group}:{stream.port}: from {_who(stream.senders)}, {rate}, "
+        f"{times}; initial members: {_who(stream.receivers)} ({sources})"
     )
 
 
 def _tool(tool: PlanTool) -> str:
     """Describe a tool's hosts, settings, and start and stop times."""
-    made = " (the installed program)" if tool.made is Made.SYSTEM else ""
+    made = " (installed program)" if tool.made is Made.SYSTEM else ""
     runs = f"{tool.number} {tool.name}: {tool.program}{made} on {_who(tool.hosts)}"
-    times = f"from {seconds(tool.start_s)} to {seconds(tool.stop_s)} at most"
+    times = f"from {seconds(tool.start_s)} until {seconds(tool.stop_s)} at the latest"
     return ", ".join((runs, *tool.settings(), times))
 
 
 def _who(names: tuple[str, ...]) -> str:
     if len(names) <= SHOWN:
-        return " ".join(names) or "nobody"
+        return " ".join(names) or "none"
     return f"{names[0]} to {names[-1]} ({len(names)})"
 
 

@@ -38,7 +38,7 @@ from multicast_harness.scenario.switches import MldSettings, SwitchSettings
 
 Settings = SwitchSettings | MldSettings
 """The IGMP or MLD settings in a scenario file."""
-NO_ADDRESS = IPv4Address("0.0.0.0")  # noqa: S104  a source address of queries, nothing is bound to it
+NO_ADDRESS = IPv4Address("0.0.0.0")  # noqa: S104  a query source address, never bound to a socket
 
 _QUERIER_FIELDS = {
     "address": "address",
@@ -166,13 +166,13 @@ class NamedPorts:
         if self.router_ports is not None:
             yield f"static router ports {', '.join(self.router_ports) or 'none'}"
         if self.fast_leave_ports is not None:
-            yield f"fast leave at {', '.join(self.fast_leave_ports) or 'no port'}"
+            yield f"fast leave on {', '.join(self.fast_leave_ports) or 'no ports'}"
         if self.no_unregistered_ports is not None:
-            yield f"no unregistered groups at {', '.join(self.no_unregistered_ports) or 'no port'}"
+            yield f"unregistered groups blocked on {', '.join(self.no_unregistered_ports) or 'no ports'}"
         if self.static_groups is not None:
             yield f"static groups {in_port_order(self.static_groups) or 'none'}"
         if self.refused_groups is not None:
-            yield f"refused groups {in_port_order(self.refused_groups) or 'none'}"
+            yield f"blocked groups {in_port_order(self.refused_groups) or 'none'}"
         if self.storm_control is not None:
             yield f"storm control {limits_in_words(self.storm_control) or 'off'}"
 
@@ -290,7 +290,10 @@ def _readable(of_querier: Mapping[str, Any], newest: int, dialect: Dialect) -> i
     Raises ValueError if the file sets a later version.
     """
     if "version" in of_querier:
-        message = f"the switch reads {dialect.name}v{newest} at most, so it cannot query in a later version"
+        message = (
+            "the querier version is too high: the switch supports only versions up to "
+            f"{dialect.name}v{newest}"
+        )
         raise ValueError(message)
     return newest
 
@@ -355,19 +358,19 @@ def in_words(settings: Settings, ports: NamedPorts) -> str:
 
 
 def in_port_order(groups: tuple[StaticGroup, ...] | tuple[RefusedGroups, ...]) -> str:
-    """Describe per-port groups, e.g. ``239.1.1.1 at p1 p2, 239.2.0.0 to 239.2.255.255 at p3``."""
+    """Describe per-port groups, e.g. ``239.1.1.1 on p1 p2, 239.2.0.0 to 239.2.255.255 on p3``."""
     found: dict[str, list[str]] = {}
     for one in groups:
         found.setdefault(one.groups, []).append(one.port)
-    return ", ".join(f"{named} at {' '.join(ports)}" for named, ports in found.items())
+    return ", ".join(f"{named} on {' '.join(ports)}" for named, ports in found.items())
 
 
 def limits_in_words(limits: tuple[PortLimit, ...]) -> str:
-    """Describe per-port ingress multicast rate limits, e.g. ``500/s at p1 p2, 100/s at p3``."""
+    """Describe per-port ingress multicast rate limits, e.g. ``500/s on p1 p2, 100/s on p3``."""
     found: dict[float, list[str]] = {}
     for limit in limits:
         found.setdefault(limit.rate_per_s, []).append(limit.port)
-    return ", ".join(f"{rate:g}/s at {' '.join(ports)}" for rate, ports in found.items())
+    return ", ".join(f"{rate:g}/s on {' '.join(ports)}" for rate, ports in found.items())
 
 
 def _setting(key: str, value: object) -> str:
@@ -380,6 +383,6 @@ def _setting(key: str, value: object) -> str:
         case tuple():
             return f"{name} {', '.join(map(str, value)) or 'none'}"
         case 0 if key in _NUMBER_OF_GROUPS:
-            return f"{name} without limit"
+            return f"{name} unlimited"
         case _:
             return f"{name} {value}"

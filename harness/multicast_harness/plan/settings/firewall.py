@@ -74,7 +74,7 @@ def as_typed(text: str) -> tuple[str, tuple[str, ...]]:
         option = _OPTION.match(word)
         rest = word if option is None else word[option.end() :]
         typed = _option_dashes(option[0], rest) + rest.translate(_MEANT) if option else rest.translate(_MEANT)
-        warnings[f'"{word}" has a typographic {_kinds(word)}; it is taken as "{typed}"'] = None
+        warnings[f'"{word}" contains a typographic {_kinds(word)}; it is interpreted as "{typed}"'] = None
         return typed
 
     # Python's \s also matches no-break spaces. Here they must count as part of a word so that they get
@@ -104,10 +104,13 @@ def read_rules(tool: str, text: str) -> tuple[FirewallCommand, ...]:
     lines = [line.strip() for line in text.splitlines()]
     lines = [line for line in lines if line and not line.startswith("#")]
     if not lines:
-        raise ValueError(f"this has no rules for {tool}")
+        raise ValueError(f"this entry contains no {tool} rules")
     if tool == "nft":
         if _READS_A_FILE.search(text):
-            raise ValueError("include would read another file: write its rules here")
+            raise ValueError(
+                '"include" is not allowed because it reads another file; paste the rules from that file '
+                "here instead"
+            )
         return (FirewallCommand(tool="nft", arguments=("-f", "-"), text=_nft_ruleset(text)),)
     if lines[0].startswith("*"):
         _check_saved(tool, lines)
@@ -141,14 +144,15 @@ def _joined(lines: list[str]) -> Iterator[str]:
 def _read_rule(tool: str, line: str) -> FirewallCommand:
     typed = _TYPED.match(line)
     if typed is not None and typed["tool"] != tool:
-        raise ValueError(f'"{line}" is a rule for {typed["tool"]}: it belongs under {typed["tool"]}')
+        raise ValueError(f'"{line}" is an {typed["tool"]} rule; move it under "{typed["tool"]}"')
     arguments = _split(typed["rule"] if typed else line)
     if not arguments[:1] or not arguments[0].startswith("-"):
-        raise ValueError(f'"{line}" is not a rule of {tool}: write it as -A INPUT -p igmp -j ACCEPT')
+        raise ValueError(f'"{line}" is not an {tool} rule; use the form "-A INPUT -p igmp -j ACCEPT"')
     _check_arguments(tool, line, arguments)
     if not _CHANGING & {argument[:2] if _is_short(argument) else argument for argument in arguments}:
         raise ValueError(
-            f'"{line}" changes no rules: it has none of -A, -I, -R, -D, -P, -F, -N, -X, -E and -Z'
+            f'"{line}" does not change any rules; it must contain one of -A, -I, -R, -D, -P, -F, -N, -X, -E '
+            "or -Z"
         )
     return FirewallCommand(tool=tool, arguments=arguments)
 
@@ -161,21 +165,21 @@ def _check_saved(tool: str, lines: list[str]) -> None:
     """Raise ValueError for lines that iptables-save does not write, and for tables without COMMIT."""
     for line in lines:
         if not _SAVED.match(line):
-            raise ValueError(f'"{line}" is not a line of {tool}-save')
+            raise ValueError(f'"{line}" is not valid {tool}-save output')
         rule = _COUNTERS.sub("", line)
         if rule.startswith("-"):
             _check_arguments(tool, line, _split(rule))
     if lines[-1] != "COMMIT":
-        raise ValueError(f'the output of {tool}-save ends with COMMIT, this ends with "{lines[-1]}"')
+        raise ValueError(f'{tool}-save output must end with COMMIT, but this text ends with "{lines[-1]}"')
 
 
 def _check_arguments(tool: str, line: str, arguments: tuple[str, ...]) -> None:
     if any(_LOADING.match(argument) for argument in arguments):
-        raise ValueError(f'"{line}" would let {tool} run a program (--modprobe): leave that out')
+        raise ValueError(f'"{line}" would let {tool} run another program; remove the --modprobe option')
 
 
 def _split(rule: str) -> tuple[str, ...]:
     try:
         return tuple(shlex.split(rule))
     except ValueError as error:
-        raise ValueError(f'"{rule}" has a quote that is not closed') from error
+        raise ValueError(f'"{rule}" has an unclosed quote') from error

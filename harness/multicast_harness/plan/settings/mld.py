@@ -99,12 +99,16 @@ def mld_changed(
 ) -> Configured:
     """Return the configuration with ``settings`` applied. Raises ValueError with a user-facing message."""
     if platform is DataPlane.OPENVSWITCH:
-        raise ValueError("Open vSwitch has one setting for IGMP and MLD: write it without mld")
+        raise ValueError(
+            'Open vSwitch uses the same settings for IGMP and MLD; move these settings out of "mld"'
+        )
     if platform is DataPlane.LINUX_BRIDGE:
         return _bridge_changed(configured, settings, ports)
     after = changed(configured, settings, ports)
     if settings.querier and not after.behaviour.snooping:
-        raise ValueError("MLD snooping is off here, and with it the querier: write snooping: on beside it")
+        raise ValueError(
+            'the MLD querier cannot run because MLD snooping is off; add "snooping: on" under "mld"'
+        )
     return after
 
 
@@ -114,8 +118,8 @@ def _bridge_changed(configured: Configured, settings: MldSettings, ports: NamedP
     foreign = isinstance(querier, bool) or (querier and querier.model_fields_set - _OF_A_BRIDGE)
     if given - {"querier", "static_groups"} or foreign:
         raise ValueError(
-            "a Linux bridge has one setting for IGMP and MLD: write it without mld; only static_groups, "
-            "and the address and the version of its MLD querier, can be set here"
+            'a Linux bridge uses the same settings for IGMP and MLD; move these settings out of "mld", '
+            "which accepts only static_groups and the querier's address and version"
         )
     runs = configured.behaviour.querier is not None
     return changed(configured, settings, ports).with_querier(runs)

@@ -10,7 +10,9 @@ from collections.abc import Iterator
 from multicast_harness.scenario.source.duration import text as duration_text
 from multicast_harness.scenario.switches import MldSettings, SwitchSettings, UnregisteredRule
 
-NO_QUERIER = "Open vSwitch has no querier: let a router, another switch or the bridge of a node query"
+NO_QUERIER = (
+    "Open vSwitch has no querier; run the querier on a router, another switch or a node's bridge instead"
+)
 _AGEING_S = (15.0, 3600.0)
 """The range from MCAST_ENTRY_MIN_IDLE_TIME to its MAX counterpart. Other values are silently clamped."""
 
@@ -37,23 +39,35 @@ def objections(settings: SwitchSettings | MldSettings) -> Iterator[tuple[str, st
     if settings.querier not in (None, False):
         yield "querier", NO_QUERIER
     if settings.fast_leave is False:
-        yield "fast_leave", "Open vSwitch always ends the membership of a port at once when a leave comes"
+        yield (
+            "fast_leave",
+            (
+                "fast leave cannot be disabled on Open vSwitch, which always removes a member port as soon "
+                "as it receives a leave message"
+            ),
+        )
     if settings.unregistered is UnregisteredRule.DROP:
-        yield "unregistered", "Open vSwitch cannot drop unregistered groups: write flood or router-ports"
+        yield "unregistered", "Open vSwitch cannot drop unregistered groups; use flood or router-ports"
     ageing_s = settings.membership_interval
     if ageing_s is not None and not _AGEING_S[0] <= ageing_s <= _AGEING_S[1]:
-        given = "never" if ageing_s == 0 else duration_text(ageing_s)
+        given = "0 (never expire)" if ageing_s == 0 else duration_text(ageing_s)
         yield (
             "membership_interval",
-            f"Open vSwitch ages entries after 15 s to 1 h (mcast-snooping-aging-time), not {given}",
+            (
+                "the Open vSwitch ageing time (mcast-snooping-aging-time) must be between 15 s and 1 h, got "
+                f"{given}"
+            ),
         )
     if settings.router_port_interval is not None:
-        yield "router_port_interval", "Open vSwitch keeps router ports for 180 s, which cannot be changed"
+        yield "router_port_interval", "Open vSwitch has a fixed router port timeout of 180 s"
     for key in ("last_member_interval", "last_member_count"):
         if getattr(settings, key) is not None:
-            yield key, "Open vSwitch sends no queries after a leave"
+            yield (
+                key,
+                "this setting is unsupported because Open vSwitch sends no queries after a leave message",
+            )
     if isinstance(settings, SwitchSettings) and settings.storm_control:
-        yield "storm_control", "Open vSwitch has no setting storm_control"
+        yield "storm_control", "Open vSwitch does not support storm_control"
     for key in _WITHOUT:
         if getattr(settings, key) is not None:
-            yield key, f"Open vSwitch has no setting {key}"
+            yield key, f"Open vSwitch does not support {key}"

@@ -70,11 +70,11 @@ def _changes_over(
 ) -> Action:
     name = bond.device.name
     if carries is None:
-        text = f"{name} has no cable left that is up"
+        text = f"all member links of {name} are down"
     else:
         link = next(link for link in bond.links if link.a[1] == carries)
-        instead = "" if before is None else f", {before} no longer"
-        text = f"{name} changes over: {carries} carries (to {link.b[0]}:{link.b[1]}){instead}"
+        instead = "" if before is None else f", replacing {before}"
+        text = f"{name} fails over: {carries} (to {link.b[0]}:{link.b[1]}) is now active{instead}"
     return Action(
         at_s=at_s,
         kind=ActionKind.CHANGE_OVER,
@@ -90,7 +90,7 @@ def _reports(bond: PlannedBond, nodes: Sequence[str], at_s: float, line: int) ->
         yield Action(
             at_s=round(at_s + time * REPORTS_EVERY_S, 9),
             kind=ActionKind.REPORT_AGAIN,
-            text=f"{node} reports its memberships again",
+            text=f"{node} resends its membership reports",
             line=line,
             target=node,
         )

@@ -79,15 +79,15 @@ class CableSteps:
     def _impair(
         self, step: Step, ends: tuple[End, ...], words: str, impairment: Impairment, loc: Loc, cable: str
     ) -> Change:
-        frames = str(impairment).partition("; of ")[2]
-        of = f" of {frames}" if frames else ""
+        frames = impairment.frames
+        of = f" for {frames}" if frames else ""
         if step.silence is not None:
             impaired = self._impairments.silence(ends, impairment, cable)
             return Change(kind=ActionKind.SILENCE, text=f"silence {words}{of}", impaired=impaired)
         if step.restore is not None:
             if not self._impairments.silent(ends, impairment, cable):
                 self._mistakes.add(
-                    loc, f"{words}{of} is not silenced at that time: there is nothing to restore"
+                    loc, f"there is nothing to restore: the link {words} is not silenced{of} at that time"
                 )
             impaired = self._impairments.restore(ends, impairment, cable)
             return Change(kind=ActionKind.RESTORE, text=f"restore {words}{of}", impaired=impaired)
@@ -101,7 +101,7 @@ class CableSteps:
             words = f"{written.between[0]} <-> {written.between[1]}"
             return (_ends(lanes), words) if lanes else None
         if written.from_ is None or written.to is None:
-            raise AssertionError("the model demands both")
+            raise AssertionError('expected a validated link direction to have both "from" and "to"')
         lanes = self.cable((written.from_, written.to), (*loc, "from"))
         return (tuple(here for here, _ in lanes), f"{written.from_} -> {written.to}") if lanes else None
 
@@ -114,7 +114,9 @@ class CableSteps:
         cable = "" if member is None else member.cable
         words = cable_words(lanes) if member is None else member.name
         if not self._impairments.impaired(_ends(lanes), cable):
-            self._mistakes.add(loc, f"{words} has no impairment at that time: there is nothing to repair")
+            self._mistakes.add(
+                loc, f"there is nothing to repair: the link {words} has no impairment at that time"
+            )
         impaired = self._impairments.repair(_ends(lanes), cable)
         self._follow(member, loc)
         return Change(kind=ActionKind.REPAIR, text=f"repair {words}", impaired=impaired)
@@ -143,7 +145,9 @@ class CableSteps:
         if not up and self._aggregates.is_last(member):
             host = member.aggregate.host
             self._mistakes.add(
-                loc, f"then every link of {host} is down: write {host} here, which is all of them"
+                loc,
+                f"this step would take down the last member link of {host}; to take down the whole bond, "
+                f"specify {host} instead",
             )
             return None
         self._aggregates.set_link(member, up=up)
@@ -170,19 +174,21 @@ class CableSteps:
             return ()
         if len(names) == 1 and ":" not in names[0] and names[0] not in self._names.hosts:
             self._mistakes.add(
-                loc, f"{names[0]} has several cables: write a port ({names[0]}:p1), or both ends of the cable"
+                loc,
+                f"{names[0]} is a switch, which does not identify a single link; specify a port "
+                f"({names[0]}:p1) or both ends of the link",
             )
             return ()
         found = [lane for lane in self._oriented() if all(map(_is_end, names, lane))]
         if not found and self._network.complete:
-            what = "are not connected to each other" if len(names) == 2 else "is not a port with a cable"
+            what = "are not connected to each other" if len(names) == 2 else "is not a connected port"
             self._mistakes.add(loc, f"{' and '.join(names)} {what}")
         cables = dict.fromkeys(physical(lane) for lane in found)
         if len(cables) > 1:
             ports = ", ".join(f"{here.device}:{here.port}" for here, _ in cables)
             are = "is" if len(names) == 1 else "are"
             self._mistakes.add(
-                loc, f"{' and '.join(names)} {are} connected by several cables: name a port ({ports})"
+                loc, f"{' and '.join(names)} {are} connected by several links; specify a port ({ports})"
             )
         return tuple(found) if len(cables) == 1 else ()
 

@@ -92,7 +92,10 @@ def read_forge(
     if forgery.destination is not None and not forgery.destination.is_multicast:
         mac = devices.macs.get(forgery.destination)
         if mac is None:
-            text = f"{forgery.destination} is neither a group nor the address of a device of this network"
+            text = (
+                f"the destination {forgery.destination} is neither a multicast group nor the address of a "
+                "device in this network"
+            )
             mistakes.add((*here, "destination"), text)
             return None
         forgery = replace(forgery, destination_mac=mac)
@@ -127,11 +130,14 @@ def _after_s(
         times = -int((at_s - until_s) // written.every)  # rounded up: nothing is sent at ``until`` itself
         if times < 1:
             mistakes.add(
-                (*loc, "until"), f"{seconds(until_s)} is not after the first packet, at {seconds(at_s)}"
+                (*loc, "until"),
+                f'"until" ({seconds(until_s)}) must be later than the first packet ({seconds(at_s)})',
             )
             return (0.0,)
         if times > MOST_TIMES:
-            mistakes.add((*loc, "every"), f"this repeats {times} times; a plan holds {MOST_TIMES} at most")
+            mistakes.add(
+                (*loc, "every"), f"too many repetitions: got {times}, but the maximum is {MOST_TIMES}"
+            )
             return (0.0,)
     return tuple(round(number * written.every, 9) for number in range(times))
 
@@ -171,7 +177,7 @@ def _text(host: PlanHost, forgery: Forgery) -> str:
     if forgery.source != _own(host, dialect):
         words.append(f"from {forgery.source}")
     if forgery.source_mac != host.mac:
-        words.append(f"by {forgery.source_mac}")
+        words.append(f"with source MAC {forgery.source_mac}")
     if forgery.destination is not None:
         words.append(f"to {forgery.destination}")
     if forgery.hops != 1:
@@ -186,21 +192,19 @@ def _what(message: Message | Hello, dialect: Dialect) -> str:
     records = f"(version {dialect.records_version})"
     match message:
         case Hello():
-            return f"a PIM hello that holds {seconds(message.hold_time_s)}"
+            return f"a PIM hello with hold time {seconds(message.hold_time_s)}"
         case Query():
             about = "" if message.group is None else f" for {message.group}"
-            sources = _listed(
-                message.sources, " and its sources " if message.sources[1:] else " and its source "
-            )
+            sources = _listed(message.sources, " and sources " if message.sources[1:] else " and source ")
             return f"{a} query{about}{sources} (version {message.version}, {seconds(message.max_response_s)})"
         case Report():
-            return f"{a} report of {message.group} (version {message.version})"
+            return f"{a} report for {message.group} (version {message.version})"
         case Leave():
-            return f"{a} leave of {message.group}"
+            return f"{a} leave for {message.group}"
         case RecordReport(records=(record,)) if record.type is RecordType.TO_IN:
-            return f"{a} leave of {record.group} {records}"
+            return f"{a} leave for {record.group} {records}"
         case RecordReport(records=(record,)):
-            return f"{a} report of {record.group}{_listed(record.sources, ' from ')} {records}"
+            return f"{a} report for {record.group}{_listed(record.sources, ' from ')} {records}"
         case _:
             raise AssertionError(message)
 

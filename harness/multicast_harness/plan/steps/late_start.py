@@ -151,18 +151,22 @@ def check_late(scenario: Scenario, tools: tuple[PlanTool, ...], names: Names, mi
     for section, devices in (("nodes", network.nodes), ("routers", network.routers)):
         for name, device in devices.items():
             if device.starts is not None and end_s is not None and device.starts >= end_s:
-                message = f"it starts when the scenario is over, at {seconds(end_s)}"
+                message = f"the device must start before the end of the scenario ({seconds(end_s)})"
                 mistakes.add(("network", section, name, "starts"), message)
             if device.starts is not None and device.port == "down":
-                message = "starts connects its cable: leave port: down out, or write link_up in the timeline"
+                message = (
+                    '"port: down" conflicts with "starts", which brings the link up; remove "port: down", '
+                    'or use a link_up step in the timeline instead of "starts"'
+                )
                 mistakes.add(("network", section, name, "port"), message)
     for tool in tools:
         for host in tool.hosts:
             at_s = names.starts.get(host, 0.0)
             if at_s > tool.start_of(host):
+                start = seconds(at_s).replace(" ", "")
                 mistakes.add(
                     ("traffic", tool.name),
-                    f"{host} starts at {seconds(at_s)}, and {tool.name} runs on it from "
-                    f"{seconds(tool.start_of(host))} on: write start: {seconds(at_s).replace(' ', '')}",
+                    f"{tool.name} starts at {seconds(tool.start_of(host))}, but its host {host} does not "
+                    f'start until {seconds(at_s)}; set "start: {start}"',
                 )
                 break

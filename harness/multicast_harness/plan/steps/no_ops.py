@@ -66,4 +66,4 @@ class IdleSteps:
 
 
 def _nothing(what: str, state: str) -> str:
-    return f"{what} is already {state} at that time: this step changes nothing"
+    return f"this step has no effect: {what} is already {state} at that time"

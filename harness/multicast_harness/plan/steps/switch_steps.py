@@ -55,7 +55,9 @@ class SwitchSteps:
     def _querier(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> Change | None:
         what, key = _QUERIERS[dialect]
         if any(host.name == name and dialect not in host.querier for host in self._network.hosts):
-            self._mistakes.add(loc, f"{name} has no {what}: give it one that is off at first, {key}: off")
+            self._mistakes.add(
+                loc, f'{name} has no {what}; add "{key}: off" to define one that is initially stopped'
+            )
             return None
         before = self._configured.get(name, NEITHER).get(dialect)
         ran = None if before is None else before.behaviour.querier is not None
@@ -67,7 +69,10 @@ class SwitchSteps:
                 return None
             if platform is DataPlane.LINUX_BRIDGE and dialect is Dialect.MLD:
                 verb = "start" if on else "stop"
-                self._mistakes.add(loc, f"a Linux bridge has one querier for both: write {verb}_querier")
+                self._mistakes.add(
+                    loc,
+                    f"a Linux bridge has a single querier for both IGMP and MLD; use {verb}_querier instead",
+                )
                 return None
             self._configure(name, before.with_querier(on))
         return Change(
@@ -130,7 +135,7 @@ class SwitchSteps:
             words.append(self._set_mld(switch, among, settings.mld, (*loc, "mld")))
         said = ", ".join(one for one in words if one)
         if not said:
-            self._mistakes.add(loc, f"nothing is set on {settings.switch}")
+            self._mistakes.add(loc, f"this step specifies no settings for {settings.switch}")
             return None
         return Change(
             kind=ActionKind.CONFIGURE,

@@ -195,7 +195,7 @@ class Timeline:
             return ()
         if any(((node, stream.number) in self._members) is joins for stream in streams):
             state = "already a member" if joins else "not a member"
-            self._mistakes.add(loc, f"{node} is {state} of {membership.stream} at that moment")
+            self._mistakes.add(loc, f"{node} is {state} of {membership.stream} at that time")
         entries = {(node, stream.number) for stream in streams}
         (self.joiners if joins else self.leavers).update(entries)
         (self._members.update if joins else self._members.difference_update)(entries)

@@ -52,7 +52,9 @@ class TreeActions:
         if up and not acts:
             waits = any(self._tree.waits(link) for link in links)
             words = (
-                f" (spanning tree: forwards in {self._takes})" if waits else " (blocked by the spanning tree)"
+                f" (spanning tree: starts forwarding in {self._takes})"
+                if waits
+                else " (blocked by the spanning tree)"
             )
         follows = tuple(
             action for change in changes if change.link not in links for action in self._of(change)
@@ -72,12 +74,12 @@ class TreeActions:
                 yield Action(
                     at_s=change.at_s,
                     kind=ActionKind.TOPOLOGY_CHANGE,
-                    text=f"{BY_TREE}{switch} hears of a topology change",
+                    text=f"{BY_TREE}{switch} is notified of a topology change",
                     line=change.line,
                     target=switch,
                 )
             return
         cable = self._cables[change.link]
         kind = ActionKind.LINK_UP if change.forwards else ActionKind.LINK_DOWN
-        text = f"{BY_TREE}{cable_words((cable,))} {'forwards' if change.forwards else 'is blocked'}"
+        text = f"{BY_TREE}{cable_words((cable,))} {'starts forwarding' if change.forwards else 'is blocked'}"
         yield Action(at_s=change.at_s, kind=kind, text=text, line=change.line, ends=cable)

@@ -30,8 +30,8 @@ class Aggregate:
 
 
 def in_words(bond: Bond) -> str:
-    """Describe a bond, e.g. ``bond of eno1 and eno2 (802.3ad, LACPDUs fast, hash layer2)``."""
-    lacp = f", LACPDUs {bond.lacp_rate}" if bond.mode is BondMode.LACP else ""
+    """Describe a bond, e.g. ``bond of eno1 and eno2 (802.3ad, LACP rate fast, hash layer2)``."""
+    lacp = f", LACP rate {bond.lacp_rate}" if bond.mode is BondMode.LACP else ""
     cables = " and ".join(bond.interfaces)
     return f"bond of {cables} ({bond.mode}{lacp}, hash {bond.xmit_hash_policy.value})"
 
@@ -101,7 +101,7 @@ class Aggregates:
             policy=aggregate.written.xmit_hash_policy,
         )
 
-    # --- what happens -------------------------------------------------------------------------------------
+    # --- state changes ------------------------------------------------------------------------------------
 
     def is_last(self, member: Member) -> bool:
         """Return whether all other member links of the bond are down."""
@@ -118,13 +118,15 @@ class Aggregates:
         down = member.cable in self._states[member.aggregate.host].down
         lacp = written.mode is BondMode.LACP
         if down and written.miimon:
-            self._plan(member, at_s + written.miimon, "its link is down", loc, carries=False)
+            self._plan(member, at_s + written.miimon, "the link is down", loc, carries=False)
         elif (down or mute) and lacp:
             after_s = LOST_WITHIN_S[written.lacp_rate]
-            self._plan(member, at_s + after_s, f"no LACPDU for {seconds(after_s)}", loc, carries=False)
+            self._plan(
+                member, at_s + after_s, f"no LACPDU received for {seconds(after_s)}", loc, carries=False
+            )
         elif not down and not mute:
             waits_s = WAIT_WHILE_S if lacp else written.miimon
-            self._plan(member, at_s + waits_s, "its partner is back", loc, carries=True)
+            self._plan(member, at_s + waits_s, "the link has recovered", loc, carries=True)
 
     def set_link(self, member: Member, *, up: bool) -> None:
         """Record that a member link has gone down or come up."""
@@ -157,5 +159,5 @@ class Aggregates:
             for one in aggregate.written.interfaces
             if (carries if one == cable else one in state.carrying)
         ]
-        does = "carries again" if carries else "is left out"
+        does = "rejoins the bond" if carries else "is removed from the bond"
         yield Turn(at_s=due_s, aggregate=aggregate, text=f"{aggregate.host}:{cable} {does}: {why}", loc=loc)

@@ -68,7 +68,8 @@ def bond_requests(
     name = bond_name(device.name)
     if name in taken:
         mistakes.add(
-            (*device.loc, "bond"), f"the bond of {device.name} is called {name}, as another device is"
+            (*device.loc, "bond"),
+            f"the bond of {device.name} needs the name {name}, which another device already uses",
         )
         return ()
     found: list[PortRequest] = []
@@ -76,7 +77,10 @@ def bond_requests(
         loc = (*device.loc, "bond", "on", index)
         places = read_end(text, names, loc, mistakes)
         if len(places) > 1:
-            mistakes.add(loc, f'"{text}" stands for {len(places)} switches; a cable ends at one')
+            mistakes.add(
+                loc,
+                f'"{text}" expands to {len(places)} switches, but a member link connects to only one switch',
+            )
         for place, wanted in places[:1]:
             domain = access(place, vlan, names, (loc, (*device.loc, "vlan")), mistakes)
             if domain is not None:
@@ -163,6 +167,6 @@ def _port(device: Device, number: int, name: str, peer: tuple[str, str], kind: P
 
 
 def _title(host: str, bond: Bond) -> str:
-    looks = f"looks at its links every {seconds(bond.miimon)}" if bond.miimon else "never looks at its links"
+    looks = f"link monitoring every {seconds(bond.miimon)}" if bond.miimon else "no link monitoring"
     primary = "" if bond.primary is None else f", primary {bond.first}"
-    return f"the bond of {host}: {bond.mode.value}{primary}, {looks}"
+    return f"bond of {host}: {bond.mode.value}{primary}, {looks}"

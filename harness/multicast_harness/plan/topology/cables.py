@@ -60,9 +60,15 @@ def read_end(text: str, names: Names, loc: Loc, mistakes: Mistakes) -> tuple[Pla
         groups = [several for several, made in names.several.items() if set(made) <= set(names.switches)]
         tell_unknown(name, names, loc, mistakes, others=groups)
     elif colon and match is None:
-        mistakes.add(loc, f'"{text}": the ports of {name} are {name}:p1, {name}:p2 and so on')
+        mistakes.add(
+            loc, f'"{text}" is not a valid port; the ports of {name} are named {name}:p1, {name}:p2 and so on'
+        )
     elif colon and len(switches) > 1:
-        mistakes.add(loc, f'"{text}": {name} stands for {len(switches)} switches; write {switches[0]}:{port}')
+        mistakes.add(
+            loc,
+            f'"{text}" is ambiguous because {name} expands to {len(switches)} switches; specify one switch, '
+            f"such as {switches[0]}:{port}",
+        )
     else:
         return tuple((switch, int(match[1]) if match else None) for switch in switches)
     return ()
@@ -76,10 +82,8 @@ def number_ports(requests: tuple[PortRequest, ...], mistakes: Mistakes) -> tuple
             holder = holders.setdefault((request.switch, request.wanted), request)
             if holder is not request:
                 port = f"{request.switch}:p{request.wanted}"
-                both = (
-                    f"{holder.peer} and {request.peer} are both" if holder.peer != request.peer else "twice"
-                )
-                mistakes.add(request.loc, f"{both} on {port}")
+                both = f"to both {holder.peer} and {request.peer}" if holder.peer != request.peer else "twice"
+                mistakes.add(request.loc, f"the port {port} is assigned {both}")
     following: dict[str, int] = {}
     numbers: list[int] = []
     for request in requests:
@@ -94,7 +98,7 @@ def number_ports(requests: tuple[PortRequest, ...], mistakes: Mistakes) -> tuple
     for switch in [switch for switch, number in following.items() if number > _MOST_PORTS + 1]:
         loc = next(request.loc for request in requests if request.switch == switch)
         ports = following[switch] - 1
-        mistakes.add(loc, f"{switch} has {ports} cables; a switch has {_MOST_PORTS} ports at most")
+        mistakes.add(loc, f"{switch} has {ports} links, but a switch can have at most {_MOST_PORTS} ports")
     return tuple(numbers)
 
 
@@ -142,7 +146,8 @@ def _read_link(
         places = read_end(text, names, (*ends_loc, index), mistakes)
         if len(places) > 1:
             mistakes.add(
-                (*ends_loc, index), f'"{text}" stands for {len(places)} switches; a link connects two'
+                (*ends_loc, index),
+                f'"{text}" expands to {len(places)} switches, but each end of a link must be a single switch',
             )
         ends += places[:1]
     if len(ends) != 2:
@@ -177,10 +182,10 @@ def loop(ring: tuple[str, ...]) -> str:
     """Return the error message for switches that form a loop."""
     if len(ring) == 2:
         return (
-            f"{ring[0]} and {ring[1]} are connected twice, which is a loop, and these switches run no "
-            "spanning tree; with spanning_tree: on one of the two links is blocked"
+            f"{ring[0]} and {ring[1]} are connected twice, which forms a loop without a spanning tree; set "
+            '"spanning_tree: on" to block one of the two links'
         )
     return (
-        f"{', '.join(ring)} form a loop; these switches run no spanning tree, so one link must be down, or "
-        "the network needs spanning_tree: on"
+        f"{', '.join(ring)} form a loop without a spanning tree; "
+        'take one link down, or set "spanning_tree: on"'
     )

@@ -132,7 +132,11 @@ def _check_mtus(hosts: tuple[PlanHost, ...], network: Network, names: Names, mis
             own = written[host.name]
             small.setdefault(("network", "mtu") if own.entry.mtu is None else (*own.loc, "mtu"), host.name)
     for loc, name in small.items():
-        mistakes.add(loc, f"too small for IPv6, which {name} uses here: write {SMALLEST_MTU} or more")
+        mistakes.add(
+            loc,
+            f"the MTU of {name} is too small for IPv6, which this scenario uses; set it to at least "
+            f"{SMALLEST_MTU}",
+        )
 
 
 def _hosts(
@@ -186,11 +190,17 @@ def _check_addresses(hosts: tuple[PlanHost, ...], network: Network, names: Names
         loc = (*written[host.name].loc, "address6")
         if not usable6(network.subnet6, host.address6):
             inside = host.address6 in network.subnet6
-            why = "it is not a host address in" if inside else "it is outside of network.subnet6,"
-            message = f"{host.name} cannot have {host.address6}: {why} {network.subnet6}"
+            why = (
+                f"it is not a host address in {network.subnet6}"
+                if inside
+                else f"it is outside network.subnet6 ({network.subnet6})"
+            )
+            message = f"{host.name} cannot use the address {host.address6}: {why}"
             mistakes.add(loc, message)
         elif host.address6 in holders:
-            mistakes.add(loc, f"{holders[host.address6]} and {host.name} both have {host.address6}")
+            mistakes.add(
+                loc, f"{holders[host.address6]} and {host.name} have the same address, {host.address6}"
+            )
         holders.setdefault(host.address6, host.name)
 
 

@@ -69,7 +69,7 @@ def cable_words(lanes: Sequence[Cable]) -> str:
     return " - ".join(end.device if end.port == "eth0" else f"{end.device}:{end.port}" for end in cable)
 
 
-# --- from the start -----------------------------------------------------------------------------------------
+# --- initial impairments ------------------------------------------------------------------------------------
 
 
 def impaired_at_start(
@@ -140,14 +140,14 @@ class _Found:
         )
         if not found:
             there = " and ".join(dict.fromkeys(end.device for end in ends[:2]))
-            self._mistakes.add(loc, f'"{sender}" is not an end of this cable; its ends are {there}')
+            self._mistakes.add(loc, f'"{sender}" is not an end of this link; its ends are {there}')
         return found
 
     def ends(self) -> tuple[ImpairedEnd, ...]:
         return tuple(ImpairedEnd(end=end, impairments=tuple(all_)) for end, all_ in self._ends.items())
 
 
-# --- as time goes on ----------------------------------------------------------------------------------------
+# --- impairments on the timeline ----------------------------------------------------------------------------
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -141,7 +141,7 @@ def _unplugged(
     used = {chassis_of(name) for name, ports in ports_of.items() if ports}
     for device in switches:
         if chassis_of(device.name) not in used:
-            yield device.loc, f"no cable is connected to {chassis_of(device.name)}"
+            yield device.loc, f"{chassis_of(device.name)} is not connected to any other device"
 
 
 # --- hosts -------------------------------------------------------------------------------------------------
@@ -270,7 +270,7 @@ def _profile(device: Device, name: str, own: Mapping[str, Profile], mistakes: Mi
         mistakes.add((*device.loc, "profile"), str(error), certain=True)
         return None
     if device.loc[1] == "bridges" and profile.data_plane is not DataPlane.LINUX_BRIDGE:
-        message = "a bridge has the profile linux-bridge: write other switches under switches"
+        message = 'a bridge must use the profile linux-bridge; define other kinds of switch under "switches"'
         mistakes.add((*device.loc, "profile"), message, certain=True)
         return None
     return profile

@@ -63,11 +63,11 @@ def number_devices(network: Network, names: Names, mistakes: Mistakes) -> Number
         devices += [device for device, _ in found.switches]
         _check_addresses(devices, room, mistakes)
     else:
-        each_vlan = " (each VLAN counts)" if names.vlans else ""
+        each_vlan = " (each VLAN counts as a switch)" if names.vlans else ""
         mistakes.add(
             ("network", "subnet"),
-            f"{network.subnet} is too small for its devices: nodes {room.nodes}, routers {room.routers}, "
-            f"switches {room.switches}{each_vlan}",
+            f"the subnet {network.subnet} is too small for the number of devices: nodes {room.nodes}, "
+            f"routers {room.routers}, switches {room.switches}{each_vlan}",
         )
     return found
 
@@ -149,5 +149,7 @@ def _check_addresses(devices: Iterable[Device], room: AddressPlan, mistakes: Mis
         if not room.usable(device.address):
             mistakes.add(loc, room.objection(device.name, device.address))
         elif device.address in holders:
-            mistakes.add(loc, f"{holders[device.address]} and {device.name} both have {device.address}")
+            mistakes.add(
+                loc, f"{holders[device.address]} and {device.name} have the same address, {device.address}"
+            )
         holders.setdefault(device.address, device.name)

@@ -81,10 +81,14 @@ def _check_groups(groups: Iterable[str], settings: Settings, loc: Loc, mistakes:
     for text in groups:
         first, last = bounds(text)
         if Dialect.of(first) is not dialect:
-            where = "write it without mld" if dialect is Dialect.MLD else f"write mld: {{{loc[-1]}: ...}}"
-            mistakes.add((*loc, text), f"{text} is of IPv{first.version}: {where}")
+            where = (
+                'move it out of "mld"' if dialect is Dialect.MLD else f'move it to "mld: {{{loc[-1]}: ...}}"'
+            )
+            mistakes.add((*loc, text), f"{text} is an IPv{first.version} group; {where}")
         elif never_pruned(first) and never_pruned(last):
-            mistakes.add((*loc, text), f"{text} has no members: it goes to every port")
+            mistakes.add(
+                (*loc, text), f"{text} is always flooded to every port, so it cannot have member ports"
+            )
 
 
 def named_ports(
@@ -112,7 +116,7 @@ def named_ports(
         if not matching and complete:
             there = ", ".join(f"{port.name} ({port.peer})" for port in ports[:12])
             mistakes.add(
-                (*loc, index), f'{switch} has no port "{name}" and no neighbour of that name; it has {there}'
+                (*loc, index), f'{switch} has no port or neighbour named "{name}"; available: {there}'
             )
         found.update((port.number, port.name) for port in matching)
     return tuple(name for _, name in sorted(found.items()))

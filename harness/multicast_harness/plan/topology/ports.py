@@ -76,9 +76,9 @@ def _requests(
         if turn == 0:
             if written.count is None and len(set(written.on)) > 1:
                 message = (
-                    f"{device.name} is one host with one interface; for a host on each switch write count: "
-                    f"{len(written.on)}, for an interface on each nics: "
-                    f"{{eth0: {{on: {written.on[0]}}}, ...}}"
+                    f'{device.name} has only one interface but lists several switches; set "count: '
+                    f'{len(written.on)}" for one host per switch, or use "nics: '
+                    f'{{eth0: {{on: {written.on[0]}}}, ...}}" for one interface per switch'
                 )
                 mistakes.add((*device.loc, "on"), message, certain=True)
             places_of[device.loc] = [
@@ -114,7 +114,10 @@ def _of_bridges(
     bonded = {device.name for device, _ in bonds}
     for link in links:
         for name in bonded.intersection((link.a[0], link.b[0])):
-            mistakes.add(link.loc, f"{name} has a bond: its cables to other switches are those of the bond")
+            mistakes.add(
+                link.loc,
+                f"{name} has a bond, so its links to other switches must be member links of that bond",
+            )
     taken = frozenset((*names.hosts, *names.switches))
     requests: list[PortRequest] = []
     as_links: list[Link] = []

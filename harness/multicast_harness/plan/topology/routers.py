@@ -60,7 +60,7 @@ def attached_routers(network: Network) -> tuple[AttachedRouter, ...]:
     return (*first, *others)
 
 
-# --- from the file ------------------------------------------------------------------------------------------
+# --- route resolution ---------------------------------------------------------------------------------------
 
 
 def plan_routes(
@@ -152,7 +152,7 @@ def _takes_all(route: PlanRoute, other: PlanRoute) -> bool:
 
 def _circle(route: PlanRoute, switches: Mapping[str, str]) -> str:
     return (
-        f"what goes from {switches[route.came_in]} to {switches[route.goes_out]} comes back to "
-        f"{switches[route.came_in]} by another way, and would go round until its TTL is used up: write the "
-        "routes of one direction only, or of other groups"
+        f"the multicast routes form a loop: traffic routed from {switches[route.came_in]} to "
+        f"{switches[route.goes_out]} returns to {switches[route.came_in]} by another path and circulates "
+        "until its TTL expires; route in only one direction, or use different groups"
     )

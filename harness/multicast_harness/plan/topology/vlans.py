@@ -25,7 +25,7 @@ def listed(switch: str, names: Names) -> str:
     if not vlans:
         return f"{switch} has no VLANs"
     *most, last = (str(vlan) for vlan in vlans)
-    return f"{switch} has VLANs {', '.join(most)} and {last}" if most else f"{switch} has VLAN {last} only"
+    return f"{switch} has VLANs {', '.join(most)} and {last}" if most else f"{switch} has only VLAN {last}"
 
 
 def settings_of(switch: Switch, vlan: int | None, loc: Loc) -> tuple[tuple[SwitchSettings, Loc], ...]:
@@ -77,7 +77,7 @@ def one_domain(name: str, names: Names, loc: Loc, mistakes: Mistakes) -> str | N
     if len(found) == 1:
         return found[0]
     if found:
-        mistakes.add(loc, f"{listed(name, names)}, each with tables of its own: write {_either(found)}")
+        mistakes.add(loc, f"{listed(name, names)}, each with separate tables; specify {_either(found)}")
     return None
 
 
@@ -87,7 +87,7 @@ def tell_unknown(
     """Report a name that is neither a switch nor a VLAN of a switch."""
     switch = chassis_of(name)
     if switch != name and switch in names.switches:
-        mistakes.add(loc, f'no VLAN "{name}": {listed(switch, names)}')
+        mistakes.add(loc, f'unknown VLAN "{name}": {listed(switch, names)}')
     else:
         dotted = names.domains if switch != name else ()
         known = dict.fromkeys((*names.switches, *others, *dotted))
@@ -98,7 +98,7 @@ def _either(found: tuple[str, ...]) -> str:
     return f"{', '.join(found[:-1])} or {found[-1]}"
 
 
-# --- where things are plugged -------------------------------------------------------------------------------
+# --- access ports and trunks --------------------------------------------------------------------------------
 
 
 def access(
@@ -114,15 +114,19 @@ def access(
     if place != switch:
         if vlan is None or domain_name(switch, vlan) == place:
             return place
-        mistakes.add(vlan_loc, f"{place} is not in VLAN {vlan}: write one of the two")
+        mistakes.add(vlan_loc, f'{place} conflicts with "vlan: {vlan}"; specify the VLAN only once')
     elif vlan is None:
         if not vlans:
             return place
-        mistakes.add(loc, f"{listed(switch, names)}: say which: vlan: {vlans[0]}, or on: {place}.{vlans[0]}")
+        mistakes.add(
+            loc,
+            f'no VLAN is specified, but {listed(switch, names)}; select one with "vlan: {vlans[0]}" or "on: '
+            f'{place}.{vlans[0]}"',
+        )
     elif vlan in vlans:
         return domain_name(switch, vlan)
     else:
-        mistakes.add(vlan_loc, f"no VLAN {vlan} here: {listed(switch, names)}")
+        mistakes.add(vlan_loc, f"unknown VLAN {vlan}: {listed(switch, names)}")
     return None
 
 
@@ -144,19 +148,22 @@ def lanes(
     if not without and vlan is None:
         return _trunk(ends, allowed, names, loc, mistakes)
     if allowed is not None:
-        message = f"a trunk connects two switches with VLANs, and {_why_not_trunk(without[0], names)}"
+        message = f"a trunk must connect two switches with VLANs, but {_why_not_trunk(without[0], names)}"
         mistakes.add((*loc, "vlans"), message)
         return ()
     if vlan is not None and set(without) >= set(ends) and set(ends) <= set(names.switches):
-        mistakes.add((*loc, "vlan"), f"{listed(ends[0], names)}, and {listed(ends[1], names)}")
+        mistakes.add(
+            (*loc, "vlan"),
+            f'"vlan" cannot be set on this link: {listed(ends[0], names)}, and {listed(ends[1], names)}',
+        )
         return ()
     joined: list[str] = []
     for end in ends:
         plain = end in names.switches and end not in names.vlans
         if end in names.vlans and vlan is None:
             other = next(other for other in ends if other != end)
-            message = f"{listed(end, names)}, and {_why_not_trunk(other, names)}: say which the cable is in: "
-            mistakes.add(loc, f"{message}vlan: {names.vlans[end][0]}")
+            message = f"this link cannot be a trunk: {listed(end, names)}, but {_why_not_trunk(other, names)}"
+            mistakes.add(loc, f'{message}; set an access VLAN, such as "vlan: {names.vlans[end][0]}"')
             continue
         domain = end if plain else access(end, vlan, names, (loc, (*loc, "vlan")), mistakes)
         joined += [] if domain is None else [domain]
@@ -164,7 +171,7 @@ def lanes(
 
 
 def _why_not_trunk(end: str, names: Names) -> str:
-    return listed(end, names) if end in names.switches else f"{end} is one VLAN"
+    return listed(end, names) if end in names.switches else f"{end} is a single VLAN"
 
 
 def _trunk(
@@ -177,10 +184,10 @@ def _trunk(
     common = [vlan for vlan in names.vlans[ends[0]] if vlan in names.vlans[ends[1]]]
     if allowed is None and not common:
         both = f"{listed(ends[0], names)}, and {listed(ends[1], names)}"
-        mistakes.add(loc, f"this trunk carries no VLAN: {both}")
+        mistakes.add(loc, f"the ends of this trunk have no VLAN in common: {both}")
     for index, vlan in enumerate(allowed or ()):
         missing = next((end for end in ends if vlan not in names.vlans[end]), None)
         if missing is not None:
-            mistakes.add((*loc, "vlans", index), f"no VLAN {vlan} here: {listed(missing, names)}")
+            mistakes.add((*loc, "vlans", index), f"unknown VLAN {vlan}: {listed(missing, names)}")
     carried = [vlan for vlan in common if allowed is None or vlan in allowed]
     return tuple((domain_name(ends[0], vlan), domain_name(ends[1], vlan)) for vlan in carried)

@@ -33,7 +33,7 @@ _OF_SWITCHES = frozenset(
 )
 
 
-# --- what is written, as switches and links -----------------------------------------------------------------
+# --- conversion to switches and links -----------------------------------------------------------------------
 
 
 def with_vxlans(variant: LoadedVariant) -> LoadedVariant:
@@ -65,7 +65,10 @@ def _endpoints(name: str, vxlan: Vxlan, names: Names, mistakes: Mistakes) -> Ite
         elif not bridges:
             mistakes.add_unknown((*loc, host), "bridge", bridge, names.domains)
         elif len(hosts) != len(bridges):
-            message = f"{host} stands for {len(hosts)} hosts, and {bridge} for {len(bridges)} bridges"
+            message = (
+                f"the numbers of hosts and bridges must match, but {host} expands to {len(hosts)} and "
+                f"{bridge} expands to {len(bridges)}"
+            )
             mistakes.add((*loc, host), message)
         else:
             yield from zip(hosts, bridges, strict=True)
@@ -99,18 +102,24 @@ def plan_vxlans(
         loc: Loc = ("network", "vxlans", name)
         vni = number + 1 if written.vni is None else written.vni
         if holders.setdefault(vni, name) != name:
-            mistakes.add((*loc, "vni"), f"{holders[vni]} has the number {vni} too: write another vni")
+            mistakes.add(
+                (*loc, "vni"), f"VNI {vni} is already used by {holders[vni]}; choose a different vni"
+            )
         ports = {port.peer: port.name for port in planned[name].ports}
         endpoints = tuple(_endpoints(name, written, names, mistakes))
         on_port = names.who(written.on_port, (*loc, "on_port"), mistakes, everyone=())
         for host in on_port:
             if host not in dict(endpoints):
-                mistakes.add((*loc, "on_port"), f"{host} is none of the endpoints of {name}")
+                mistakes.add((*loc, "on_port"), f"{host} is not an endpoint of {name}")
         if on_port and written.group.version == 6:
-            mistakes.add((*loc, "on_port"), "this is known of IGMP alone: write a group of IPv4")
+            mistakes.add((*loc, "on_port"), "on_port is only modelled for IGMP; use an IPv4 group")
         for port in planned[name].ports:
             if port.peer_kind is not PeerKind.SWITCH:
-                mistakes.add(loc, f"{port.peer} is connected to {name}, which has no place: choose a bridge")
+                mistakes.add(
+                    loc,
+                    f"{port.peer} cannot connect directly to the VXLAN {name}; connect it to a bridge "
+                    "instead",
+                )
         found.append(
             PlanVxlan(
                 name=name,
@@ -153,7 +162,10 @@ def check_steps(actions: Iterable[Action], vxlans: Iterable[PlanVxlan], mistakes
     names = {one.name for one in vxlans}
     for action in actions:
         if action.target in names and action.kind in _OF_SWITCHES:
-            message = f'"{action.text}": {action.target} is a VXLAN, which has neither settings nor tables'
+            message = (
+                f'cannot apply the step "{action.text}": {action.target} is a VXLAN, which has no settings '
+                "or tables"
+            )
             mistakes.add(("timeline",), message)
 
 

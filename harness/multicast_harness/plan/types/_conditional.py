@@ -10,7 +10,7 @@ from multicast_harness.assumptions import Assumption
 
 
 class AssumptionCondition(Enum):
-    """What must happen in a run for a conditional assumption to affect a verdict."""
+    """The condition under which a conditional assumption affects a verdict."""
 
     DEFAULT_USED = "default-used"
     """One of the switches made a decision that depends on the profile setting."""
@@ -23,7 +23,7 @@ class AssumptionCondition(Enum):
     MULTICAST_LOST = "multicast-lost"
     """A ring of built-in cluster nodes lost its multicast after it had formed."""
     INCOMPLETE_START = "incomplete-start"
-    """A node was alone without having met all other nodes since it started."""
+    """A node was alone in its ring and had not yet seen all other nodes since it started."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -58,7 +58,7 @@ class OneCable:
 
     def __str__(self) -> str:
         by = f" (hash {self.policy.value})" if self.count > 1 else ""
-        return f"that goes by {self.name}{by}"
+        return f"sent over {self.name}{by}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -92,28 +92,27 @@ class Impairment:
         """A description of the affected frames, or "" if all frames are affected.
 
         An example is ``multicast, packets larger than 1472 bytes``. For a member link of a bond, the text
-        ends with e.g. ``that goes by n1:eno2 (hash layer2)``.
+        ends with e.g. ``sent over n1:eno2 (hash layer2)``.
         """
         frames = [] if self.kind is FrameKind.ALL else [_KINDS[self.kind]]
         if self.larger_than is not None:
             frames.append(f"packets larger than {self.larger_than} bytes")
         words = ", ".join(frames)
-        return words if self.cable is None else f"{words} {self.cable}".strip()
+        return words if self.cable is None else f"{words or 'frames'} {self.cable}"
 
     def __str__(self) -> str:
-        """Return e.g. ``loss 20%, delay 20ms +- 5ms; of multicast larger than 1472 bytes``."""
+        """Return e.g. ``loss 20%, delay 20 ms +- 5 ms for multicast``."""
         effects = []
         if self.loss:
-            effects.append("nothing passes" if self.loss == 1 else f"loss {_share(self.loss)}")
+            effects.append("all frames dropped" if self.loss == 1 else f"loss {_share(self.loss)}")
         if self.rate_bit_s:
             effects.append(f"rate {_bandwidth(self.rate_bit_s)}, queue {self.queue_bytes} bytes")
         if self.delay_s:
             jitter = f" +- {seconds(self.jitter_s)}" if self.jitter_s else ""
             effects.append(f"delay {seconds(self.delay_s)}{jitter}")
         if self.duplicate:
-            effects.append(f"{_share(self.duplicate)} doubled")
-        every = "all " if self.frames.startswith("that") else ""
-        return ", ".join(effects) + (f"; of {every}{self.frames}" if self.frames else "")
+            effects.append(f"duplication {_share(self.duplicate)}")
+        return ", ".join(effects) + (f" for {self.frames}" if self.frames else "")
 
 
 _KINDS = {

@@ -218,7 +218,7 @@ class Plan:
         Switch nodes are broadcast domains and also have ``chassis`` and ``vlan``. A trunk has one edge per
         VLAN.
         """
-        import networkx  # noqa: PLC0415  a quarter of a second, and only people who look at the plan need it
+        import networkx  # noqa: PLC0415  slow to import (0.25 s), and only needed to inspect a plan
 
         graph: networkx.MultiGraph[str] = networkx.MultiGraph(name=self.name, speed=self.speed)
         for switch in self.switches:

@@ -9,7 +9,7 @@ from enum import Enum
 from multicast_harness.net.wire.membership import Address
 
 ROUNDING = 1e-6
-"""The rounding tolerance, as a fraction of a period. Three thirds of a second are inexact in binary."""
+"""The tolerance for floating-point rounding errors, as a fraction of a stream's period."""
 _HOPS_OF_UNICAST = 64
 """The Linux default for unicast (net.ipv4.ip_default_ttl, net.ipv6.conf.all.hop_limit)."""
 

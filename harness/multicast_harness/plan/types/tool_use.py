@@ -47,7 +47,7 @@ class Use(Generic[Written]):
         *,
         but: str = "",
         least: int = 1,
-        too_few: str = "nobody runs it",
+        too_few: str = "no nodes are selected to run this tool",
     ) -> tuple[str, ...]:
         """Resolve the nodes that run the tool, and report an error if there are fewer than ``least``.
 
@@ -60,7 +60,7 @@ class Use(Generic[Written]):
             self.mistake(key, too_few)
         for name in hosts:
             if name in self.names.routers:
-                self.mistake(key, f"{name} is a router, which runs no programs")
+                self.mistake(key, f"{name} is a router, and tools can only run on nodes")
         return hosts
 
     def _place(self, key: str | Loc) -> Loc:

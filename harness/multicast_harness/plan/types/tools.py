@@ -18,7 +18,7 @@ if TYPE_CHECKING:  # avoids a circular import
     from multicast_harness.plan.types.tool_use import Use
 
 NUMBERS = 2
-"""The count of stream numbers per tool. Its own is for multicast replies, and the next is for unicast."""
+"""The stream numbers reserved per tool: the first for multicast replies, and the second for unicast."""
 
 
 class Made(Enum):
@@ -56,7 +56,7 @@ class PlanTool(ABC):
     def planned(cls, use: Use[Any]) -> Self:
         """Plan the tool from its scenario entry, collecting validation errors."""
 
-    # --- who ----------------------------------------------------------------------------------------------
+    # --- hosts --------------------------------------------------------------------------------------------
 
     @property
     def parties(self) -> tuple[str, ...]:
@@ -82,7 +82,7 @@ class PlanTool(ABC):
         del sender, receiver
         return ""
 
-    # --- when ---------------------------------------------------------------------------------------------
+    # --- timing -------------------------------------------------------------------------------------------
 
     def start_of(self, host: str) -> float:
         """Return the time at which the program starts on a host."""
@@ -96,7 +96,7 @@ class PlanTool(ABC):
 
     @property
     def uneven_s(self) -> float:
-        """How far datagrams may deviate from an even pace and still be recorded together."""
+        """The maximum deviation from a constant rate at which datagrams are still recorded as one series."""
         return 0.0
 
     @property
@@ -109,7 +109,7 @@ class PlanTool(ABC):
         """How long the tool waits for replies after its last request."""
         return 1.0
 
-    # --- what is heard ------------------------------------------------------------------------------------
+    # --- received traffic ---------------------------------------------------------------------------------
 
     @property
     @abstractmethod
@@ -133,7 +133,7 @@ class PlanTool(ABC):
         Datagram n is reply n + 1, and is due when a tool that started without delay would request it.
         """
 
-    # --- words --------------------------------------------------------------------------------------------
+    # --- descriptions -------------------------------------------------------------------------------------
 
     @abstractmethod
     def settings(self) -> tuple[str, ...]:

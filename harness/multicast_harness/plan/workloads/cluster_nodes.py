@@ -48,6 +48,9 @@ def starts(
     start_s = use.common["start_s"]
     for name, at_s in written.items():
         if use.node("starts", name, hosts) and at_s < start_s:
-            use.mistake("starts", f"{name} starts at {seconds(at_s)}, and the others at {seconds(start_s)}")
+            use.mistake(
+                "starts",
+                f"{name} cannot start at {seconds(at_s)}, before the other nodes start at {seconds(start_s)}",
+            )
     late = {name: at_s for name, at_s in use.names.starts.items() if name in hosts and at_s > start_s}
     return tuple((late | written).items())

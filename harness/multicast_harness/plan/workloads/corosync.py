@@ -25,7 +25,7 @@ _ROTATION_S = 1.0
 _HOP_REAL_S = 0.001
 """The hosts of a lab share one process, which can pass about a thousand tokens per second."""
 _MIN_HOP_S = 0.05
-"""A faster token would cost more work without showing anything new."""
+"""The minimum token hold time. A faster token would add CPU load without changing the results."""
 _PACKING = 10
 """The number of bytes that precede a message in a totem packet."""
 
@@ -112,11 +112,14 @@ class PlanCorosync(PlanClusterNodes):
         """
         here, there = self.on(receiver), self.on(sender)
         if here.port != there.port:
-            return f"runs corosync at port {here.port}, and {sender} sends to port {there.port}"
+            return f"runs corosync on port {here.port}, but {sender} sends to port {there.port}"
         if there.transport.needs_multicast and here.transport.needs_multicast and here.group != there.group:
-            return f"runs corosync in {here.group}, and {sender} sends to {there.group}"
+            return f"runs corosync with the group {here.group}, but {sender} sends to {there.group}"
         if there.transport.needs_multicast is not here.transport.needs_multicast:
-            return f"runs corosync with {here.transport.value}, and {sender} with {there.transport.value}"
+            return (
+                f"runs corosync with the {here.transport.value} transport, but {sender} uses "
+                f"{there.transport.value}"
+            )
         return ""
 
     @property
@@ -198,4 +201,4 @@ def _differences(common: PlanCorosync, own: PlanCorosync) -> str:
         f"ttl {own.hops}": f"ttl {common.hops}",
         f"netmtu {own.net_mtu}": f"netmtu {common.net_mtu}",
     }
-    return " ".join(here for here, there in pairs.items() if here != there) or "timers of its own"
+    return " ".join(here for here, there in pairs.items() if here != there) or "different timers"

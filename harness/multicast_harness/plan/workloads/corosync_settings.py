@@ -33,10 +33,14 @@ def configured(
         found = read(written.config, Path("config"))
     except ScenarioError as error:
         for problem in error.problems:
-            use.mistake(place, f"its line {problem.line}: {problem.message}")
+            use.mistake(place, f"line {problem.line} of the cluster configuration: {problem.message}")
         return None
     if found.nodes and len(found.nodes) != len(hosts):
-        use.mistake(place, f"it lists {len(found.nodes)} nodes, and {len(hosts)} run corosync")
+        use.mistake(
+            place,
+            f"the cluster configuration lists {len(found.nodes)} nodes, but the scenario runs corosync on "
+            f"{len(hosts)}",
+        )
     return found
 
 
@@ -129,7 +133,7 @@ def planned_quorum(use: Use[CorosyncUse], found: ClusterConfig | None, hosts: tu
         two_node = found.two_node
     if two_node and len(hosts) != 2:
         use.mistake(
-            "two_node", f"two_node is only modelled for two nodes, and the cluster has {len(hosts)} nodes"
+            "two_node", f"two_node is only modelled for two nodes, but the cluster has {len(hosts)} nodes"
         )
     listed = found.nodes if found is not None and len(found.nodes) == len(hosts) else ()
     by_host = {host: node.votes for host, node in zip(hosts, listed, strict=False)}

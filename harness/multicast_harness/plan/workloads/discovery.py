@@ -40,7 +40,9 @@ class PlanDiscovery(PlanClusterNodes):
     def planned(cls, use: Use[DiscoveryUse]) -> Self:
         """Plan the tool from its scenario entry, collecting validation errors."""
         written = use.written
-        hosts = use.hosts("discovery", written.discovery, least=2, too_few="there is nobody else to find")
+        hosts = use.hosts(
+            "discovery", written.discovery, least=2, too_few="discovery requires at least two nodes"
+        )
         return cls(
             **use.common,
             hosts=hosts,
@@ -102,7 +104,7 @@ class PlanDiscovery(PlanClusterNodes):
         return (
             f"group {self.group}",
             f"port {self.port}",
-            f"a question every {seconds(self.interval_s)}",
-            *(() if self.count is None else (f"{self.count} of them",)),
+            f"one request every {seconds(self.interval_s)}",
+            *(() if self.count is None else (f"count {self.count}",)),
             *(f"{host} starts at {seconds(at_s)}" for host, at_s in self.starts),
         )

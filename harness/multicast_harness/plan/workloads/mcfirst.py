@@ -84,7 +84,7 @@ class PlanMcfirst(PlanTool):
         """Return descriptions of the settings."""
         return (
             f"group {self.group}",
-            *((f"of {self.source} alone",) if self.source else ()),
+            *((f"source {self.source}",) if self.source else ()),
             f"port {self.port}",
-            *(() if self.count is None else (f"{self.count} of them",)),
+            *(() if self.count is None else (f"count {self.count}",)),
         )

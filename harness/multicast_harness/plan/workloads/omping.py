@@ -45,12 +45,15 @@ class PlanOmping(PlanTool):
     def planned(cls, use: Use[OmpingUse]) -> Self:
         """Plan the tool from its scenario entry, collecting validation errors."""
         written = use.written
-        hosts = use.hosts("omping", written.omping, least=2, too_few="it needs two nodes at least")
+        hosts = use.hosts("omping", written.omping, least=2, too_few="omping requires at least two nodes")
         mode = TransportMethod(written.mode)
         if mode is TransportMethod.IPBC and use.common["version"] == 6:
-            use.mistake("mode", "IPv6 has no broadcast")
+            use.mistake("mode", "ipbc mode requires IPv4, because IPv6 has no broadcast")
         if mode is TransportMethod.IPBC and written.group is not None:
-            use.mistake("group", "in mode ipbc answers go to the network's broadcast address")
+            use.mistake(
+                "group",
+                "a group cannot be set in ipbc mode, which sends replies to the network's broadcast address",
+            )
         return cls(
             **use.common,
             hosts=hosts,
@@ -108,7 +111,7 @@ class PlanOmping(PlanTool):
         return (
             *(() if self.group is None else (f"group {self.group}",)),
             f"port {self.port}",
-            f"one every {seconds(self.period_s)}",
+            f"one query every {seconds(self.period_s)}",
             *(() if self.mode is TransportMethod.ASM else (f"mode {self.mode.value}",)),
-            *(() if self.count is None else (f"{self.count} of them",)),
+            *(() if self.count is None else (f"count {self.count}",)),
         )

@@ -51,8 +51,8 @@ def check_ports(
         if (host, port) in taken and name not in told:
             told.add(name)
             message = (
-                f"{host} has port {port} for {taken[host, port]}, whose groups share a socket there: "
-                f"write another port"
+                f"port {port} on {host} is already used by the socket that the groups of "
+                f"{taken[host, port]} share; choose a different port"
             )
             mistakes.add(("traffic", name), message)
 

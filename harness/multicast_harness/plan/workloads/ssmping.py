@@ -90,9 +90,9 @@ class SsmpingdClients(PlanTool):
         """Return descriptions of the settings."""
         return (
             f"ssmpingd on {self.server}",
-            f"one every {seconds(_PERIOD_S)}",
-            *(() if self.count is None else (f"{self.count} of them",)),
-            *(() if self.size is None else (f"answers of {self.size} bytes",)),
+            f"one request every {seconds(_PERIOD_S)}",
+            *(() if self.count is None else (f"count {self.count}",)),
+            *(() if self.size is None else (f"reply size {self.size} bytes",)),
         )
 
 
@@ -156,7 +156,7 @@ class PlanAsmping(SsmpingdClients):
 def _clients(use: Use[SsmpingUse] | Use[AsmpingUse], key: str, written: tuple[str, ...]) -> tuple[str, ...]:
     server = use.written.server
     is_known = use.node("server", server, use.names.nodes)
-    hosts = use.hosts(key, written, but=server, too_few="nobody asks")
+    hosts = use.hosts(key, written, but=server, too_few="no client nodes are selected")
     if is_known and server in hosts:
-        use.mistake(key, f"{server} runs ssmpingd: it is asked, and does not ask itself")
+        use.mistake(key, f"{server} runs the ssmpingd server, so it cannot also be a client")
     return hosts

@@ -37,9 +37,7 @@ def plan_tools(
         loc: Loc = ("traffic", name)
         start_s, stop_s = _times(written, loc, moments, mistakes)
         if written.tool == Made.SYSTEM.value and scenario.speed != 1:
-            message = (
-                f"an installed program runs in this machine's time: speed must be 1, not {scenario.speed:g}"
-            )
+            message = f"an installed program runs in real time, so speed must be 1, not {scenario.speed:g}"
             mistakes.add((*loc, "tool"), message)
         common = Common(
             name=name,
@@ -76,7 +74,10 @@ def _times(written: ToolUse, loc: Loc, moments: Moments, mistakes: Mistakes) -> 
     if start_s is None or stop_s is None:
         return 0.0, math.inf
     if stop_s <= start_s:
-        mistakes.add((*loc, "stop"), f"it stops at {seconds(stop_s)} and starts at {seconds(start_s)}")
+        mistakes.add(
+            (*loc, "stop"),
+            f"the stop time ({seconds(stop_s)}) must be after the start time ({seconds(start_s)})",
+        )
     timeout_s = getattr(written, "timeout", None)
     return start_s, stop_s if timeout_s is None else min(stop_s, start_s + timeout_s)
 
@@ -91,5 +92,5 @@ def _check_ports(tools: Iterable[PlanTool], speed: float, mistakes: Mistakes) ->
         both = sorted(set(one.ports) & set(other.ports))
         if both:
             host, port = both[0]
-            message = f"{host} has port {port} for {one.name} already, which may not have ended by then"
+            message = f'port {port} on {host} is already used by "{one.name}", which may still be running'
             mistakes.add(("traffic", other.name), message)

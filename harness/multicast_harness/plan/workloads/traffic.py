@@ -44,7 +44,7 @@ class Streams:
         """Return the probe tool with this name. If there is none, report an error and return None."""
         found = next((tool for tool in self.tools if tool.name == name), None)
         if found is None and name in self._by_name:
-            mistakes.add(loc, f"{name} is not a probe tool: write deliver: {name}")
+            mistakes.add(loc, f'{name} is not a probe tool; use "deliver: {name}" instead')
         elif found is None:
             mistakes.add_unknown(loc, "tool", name, (tool.name for tool in self.tools))
         return found
@@ -55,14 +55,14 @@ class Streams:
         For a mesh, ``by`` selects the multicast or unicast half.
         """
         if any(tool.name == name for tool in self.tools):
-            mistakes.add(loc, f"{name} is a probe tool: write reports: {name}")
+            mistakes.add(loc, f'{name} is a probe tool, not a stream; use "reports: {name}" instead')
             return ()
         if name not in self._by_name:
             mistakes.add_unknown(loc, "stream", name, self._by_name)
             return ()
         found = tuple(stream for stream in self._by_name[name] if stream.cast is by)
         if not found:
-            mistakes.add((*loc[:-1], "by"), f"{name} is not a mesh: no host sends it by {by.value}")
+            mistakes.add((*loc[:-1], "by"), f"{name} is not a mesh, so it has no {by.value} traffic")
         return found
 
 
@@ -81,7 +81,9 @@ def plan_streams(
             start_s, stop_s = 0.0, UNENDING
         elif stop_s <= start_s:
             mistakes.add(
-                (*loc, "stop"), f"{name} stops at {seconds(stop_s)}, before it starts at {seconds(start_s)}"
+                (*loc, "stop"),
+                f"the stop time of {name} ({seconds(stop_s)}) must be after its start time "
+                f"({seconds(start_s)})",
             )
         streams: tuple[PlanStream, ...]
         if isinstance(written, Mesh):

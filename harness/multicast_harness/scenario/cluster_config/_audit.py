@@ -20,9 +20,7 @@ _FILE = Path("config")
 
 @lru_cache(maxsize=16)
 def audit(text: str) -> Audit:
-    """Return the settings that a plan does not represent. ``scenario.cluster_config.read.read`` must accept
-    the text.
-    """
+    """Return the settings that a plan does not represent. The text must be a valid configuration."""
     text, is_xml = _normalize(text)
     if is_xml:
         return _cman_audit.audit(cluster_conf.elements(text, _FILE))

@@ -46,12 +46,12 @@ _ABOVE_THE_RING = _words(
     fence unfence fencedevices fence_daemon fence_xvmd rm logging dlm gfs_controld group clvmd uidgid
     """
 )
-"""Services that react to the membership but do not change how it forms."""
+"""Services that react to membership changes but do not affect how the ring forms."""
 _INACTIVE = {"broadcast": "no", "vsftype": "none", "send_join": "0", "heartbeat_failures_allowed": "0"}
 
 
 def audit(root: Element) -> Audit:
-    """Return the gaps of a parsed cluster.conf."""
+    """Return the settings of a parsed cluster.conf that a plan does not represent."""
     elements = (root, *root.find("cman"), *root.find("totem"))
     settings = {
         key: Setting(element.line, value) for element in elements for key, value in element.attributes.items()
@@ -101,5 +101,5 @@ def _attribute_gaps(element: Element, path: str) -> Iterator[Gap]:
         elif key in known:
             yield Gap(line=element.line, text=quote(key, value), reason=NOT_MODELLED)
         else:
-            reason = f"this attribute is unknown here, so it was ignored{closest(key, known)}"
+            reason = f"this attribute is not recognised, so it was ignored{closest(key, known)}"
             yield Gap(line=element.line, text=quote(key), reason=reason, kind=AssumptionKind.NOT_PARSED)

@@ -58,7 +58,7 @@ _HARMLESS = {
     "quorum": {"last_man_standing_window", "auto_tie_breaker_node", "leaving_timeout", "quorumdev_poll"},
 }
 _LOCAL_SECTIONS = frozenset({"logging", "uidgid", "system", "qb", "aisexec", "amf", "service", "event"})
-"""Logging, permissions, scheduling and the services above the ring."""
+"""The sections for logging, permissions, scheduling and the services that run on top of the ring."""
 _INACTIVE = {
     "broadcast": {"no", "off", "0", "false"},
     "vsftype": {"none"},
@@ -79,11 +79,11 @@ _INACTIVE = {
 """Values that leave a feature at the default that the plan assumes."""
 _MULTI_LINK = re.compile(r"link_mode|knet_link_priority|rrp_\w+")
 _OTHER_LINK = re.compile(r"ring[1-7]_addr")
-_UNKNOWN_KEY = "this key is unknown here, so it was ignored"
+_UNKNOWN_KEY = "this key is not recognised, so it was ignored"
 
 
 def audit(root: Section, config: ClusterConfig) -> Audit:
-    """Return the gaps of a parsed corosync.conf."""
+    """Return the settings of a parsed corosync.conf that a plan does not represent."""
     interfaces = [section for totem in root.named("totem") for section in totem.named("interface")]
     first = next((section for section in interfaces if _link_number(section) == "0"), None)
     nodes = [node for section in root.named("nodelist") for node in section.named("node")]
@@ -154,7 +154,7 @@ def _entry_gap(entry: Entry, path: str) -> Gap | None:
     if entry.value.lower() in _INACTIVE.get(key, ()):
         return None
     if path == "quorum":
-        reason = f"{key} is not modelled, so quorum is a plain majority of the expected votes"
+        reason = f"{key} is not modelled, so quorum is a simple majority of the expected votes"
         return Gap(line=entry.line, text=text, reason=reason, scope=Scope.QUORUM)
     return Gap(line=entry.line, text=text, reason=_reason(key))
 
@@ -163,7 +163,7 @@ def _reason(key: str) -> str:
     if key == "broadcast":
         return BROADCAST
     if _MULTI_LINK.fullmatch(key):
-        return "the choice between several links is not modelled"
+        return "link selection in a cluster with several links is not modelled"
     return "kronosnet settings are not modelled" if key.startswith("knet_") else NOT_MODELLED
 
 

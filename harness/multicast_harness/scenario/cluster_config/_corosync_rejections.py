@@ -1,4 +1,4 @@
-"""Values and combinations with which corosync does not start, although a plan can be built from them.
+"""Detect settings that prevent corosync from starting, even though a plan can be built from them.
 
 The rules follow corosync 3.1 (exec/coroparse.c, exec/totemconfig.c and exec/votequorum.c).
 """
@@ -51,7 +51,7 @@ _RANGES = {
 }
 
 _Rejection = tuple[str, str]
-"""The key that is at fault, and the rule that it breaks."""
+"""The invalid key, and the rule that it violates."""
 
 
 def rejections(
@@ -129,7 +129,10 @@ def _invalid_quorum(
         and _number(settings, "last_man_standing")
         and not _number(settings, "wait_for_all")
     ):
-        yield "auto_tie_breaker", "an odd number of votes needs wait_for_all with these two options"
+        yield (
+            "auto_tie_breaker",
+            "auto_tie_breaker and last_man_standing require wait_for_all if the number of votes is odd",
+        )
 
 
 def _invalid_links(
@@ -137,7 +140,10 @@ def _invalid_links(
 ) -> Iterator[_Rejection]:
     cipher, digest = encryption_of(settings)
     if cipher != "none" and digest == "none":
-        yield "crypto_cipher" if "crypto_cipher" in settings else "crypto_hash", "a cipher requires a hash"
+        yield (
+            "crypto_cipher" if "crypto_cipher" in settings else "crypto_hash",
+            "encryption with crypto_cipher also requires crypto_hash",
+        )
     if config.transport is not Transport.UDP and config.ttl != 1:
         yield "ttl", "ttl can only be set for the udp transport"
     if config.transport is not Transport.KNET and _value(settings, "knet_link_priority") not in {"", "1"}:
@@ -145,10 +151,10 @@ def _invalid_links(
     if config.transport is Transport.KNET or _is_for_corosync_2(root, settings):
         return
     if has_more_links:
-        yield "transport", "version 3 supports a second link only with knet"
+        yield "transport", "corosync 3 supports a second link only with the knet transport"
     if (cipher, digest) != ("none", "none"):
         key = next(key for key in ("crypto_cipher", "crypto_hash", "secauth") if key in settings)
-        yield key, "version 3 supports encryption only with knet"
+        yield key, "corosync 3 supports encryption only with the knet transport"
 
 
 def _invalid_sections(
@@ -169,7 +175,7 @@ def _invalid_sections(
         if node.last("nodeid") is None:
             yield node.line, "knet requires a nodeid for every node"
         if has_more_links and node.last("name") is None:
-            yield node.line, "several links require a name for every node"
+            yield node.line, "every node must have a name if the cluster has several links"
 
 
 def _is_for_corosync_2(root: Section, settings: Mapping[str, Setting]) -> bool:

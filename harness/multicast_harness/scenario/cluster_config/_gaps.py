@@ -29,7 +29,7 @@ class Scope(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Gap:
-    """One ignored setting. ``line`` counts within the configuration, and ``text`` contains no secret."""
+    """An ignored setting. ``line`` is relative to the configuration, and ``text`` contains no secrets."""
 
     line: int
     text: str

@@ -79,14 +79,19 @@ def elements(text: str, file: Path) -> Element:
         column = parser.CurrentColumnNumber + 1
         element = Element(name=name, attributes=attributes, line=parser.CurrentLineNumber, column=column)
         if len(opened) > _DEEPEST:
-            message = f"more than {_DEEPEST} elements in each other: no cluster.conf"
+            message = (
+                f"elements are nested more than {_DEEPEST} levels deep; this is not a valid cluster.conf"
+            )
             raise ScenarioError((Problem(file=file, line=element.line, column=column, message=message),))
         opened[-1].children.append(element)
         opened.append(element)
 
     def document_type(*_: object) -> None:
         place = (parser.CurrentLineNumber, parser.CurrentColumnNumber + 1)
-        message = "a document type: cluster.conf needs none, and what it could bring in is not read"
+        message = (
+            "document type declarations are not supported because they can include other content; remove "
+            "the DOCTYPE, which cluster.conf does not need"
+        )
         raise ScenarioError((Problem(file=file, line=place[0], column=place[1], message=message),))
 
     parser.StartElementHandler = start
@@ -96,7 +101,9 @@ def elements(text: str, file: Path) -> Element:
         parser.Parse(text, True)
     except expat.ExpatError as error:
         why = expat.errors.messages[error.code]
-        problem = Problem(file=file, line=error.lineno, column=error.offset + 1, message=f"no XML: {why}")
+        problem = Problem(
+            file=file, line=error.lineno, column=error.offset + 1, message=f"invalid XML: {why}"
+        )
         raise ScenarioError((problem,)) from None
     return top.children[0]
 
@@ -111,7 +118,7 @@ class _Reader:
 
     def config(self, root: Element) -> ClusterConfig:
         if root.name != "cluster":
-            self._refuse(root, f"the first element is <{root.name}>, not <cluster>")
+            self._refuse(root, f"expected the root element <cluster>, got <{root.name}>")
         self._look_for_unknown_attributes(root)
         nothing = Element(name="", attributes={}, line=root.line, column=root.column)
         cman = next(root.find("cman"), nothing)
@@ -139,13 +146,13 @@ class _Reader:
         written = cman.attributes.get("transport", "udp")
         known = {"udp": Transport.UDP, "udpb": Transport.UDP, "udpu": Transport.UDPU}
         if written.lower() not in known:
-            self._refuse(cman, f"transport: cman knows no {written!r}{closest(written, known)}")
+            self._refuse(cman, f"transport: cman does not support {written!r}{closest(written, known)}")
         return known.get(written.lower(), Transport.UDP)
 
     def _node(self, element: Element) -> ClusterNode:
         name = element.attributes.get("name", "")
         if not name:
-            self._refuse(element, "a clusternode without a name")
+            self._refuse(element, "this clusternode element has no name attribute")
         return ClusterNode(
             address=name,
             name=name,
@@ -160,10 +167,10 @@ class _Reader:
         try:
             group = ip_address(written)
         except ValueError:
-            self._refuse(multicast, f"addr: {written!r} is no address")
+            self._refuse(multicast, f"addr: {written!r} is not an IP address")
             return None
         if not group.is_multicast:
-            self._refuse(multicast, f"addr: {group} is no multicast address")
+            self._refuse(multicast, f"addr: {group} is not a multicast address")
         return group
 
     def _times(self, totem: Element) -> Times:
@@ -194,7 +201,9 @@ class _Reader:
         known = keys.CMAN.get(element.name)
         for key in element.attributes if known is not None else ():
             if known is not None and key not in known:
-                message = f"cman knows no {key} in <{element.name}>{closest(key, known)}"
+                message = (
+                    f"cman does not recognise the attribute {key} in <{element.name}>{closest(key, known)}"
+                )
                 self._remarks.append(
                     Problem(file=self._file, line=element.line, column=element.column, message=message)
                 )
@@ -207,7 +216,7 @@ class _Reader:
             return None
         if re.fullmatch(r"[0-9]{1,20}", written) and least <= int(written) <= most:
             return int(written)
-        self._refuse(element, f"{key}: {written!r} is no number from {least} to {most}")
+        self._refuse(element, f"{key}: expected a number from {least} to {most}, got {written!r}")
         return None
 
     def _refuse(self, at: Element, message: str) -> None:

@@ -64,10 +64,12 @@ class _Reader:
         name = _text(totem, "cluster_name")
         if transport is Transport.UDP and group is None and not name and not broadcast:
             self._refuse(
-                totem, "udp needs a cluster_name or a mcastaddr: corosync makes the group of one of them"
+                totem,
+                "the udp transport has no multicast group; set mcastaddr, or set cluster_name so that "
+                "corosync can derive the group from it",
             )
         if broadcast and group is not None:
-            self._refuse(interface, "broadcast and mcastaddr exclude each other")
+            self._refuse(interface, "broadcast and mcastaddr are mutually exclusive")
         return ClusterConfig(
             program=Program.COROSYNC,
             name=name,
@@ -97,7 +99,7 @@ class _Reader:
             merged.entries += section.entries
             merged.sections += section.sections
         if name == "totem" and not found:
-            self._refuse(merged, "there is no totem section: this is no corosync.conf")
+            self._refuse(merged, "the totem section is missing; this is not a valid corosync.conf")
         return merged
 
     def _first_interface(self, totem: Section) -> Section:
@@ -111,7 +113,7 @@ class _Reader:
 
     def _look_for_unknown_keys(self) -> None:
         for entry in self._root.entries:
-            self._remark(entry, f"{entry.key} stands in no section: corosync ignores it")
+            self._remark(entry, f"{entry.key} is outside any section, so corosync ignores it")
         for path, section in _walk(self._root):
             known = keys.COROSYNC.get(path)
             if known is None:
@@ -121,7 +123,7 @@ class _Reader:
                     continue
                 candidates = known | {"ring0_addr"} if path == "nodelist.node" else known
                 hint = closest(entry.key, candidates)
-                self._remark(entry, f"corosync knows no {entry.key} in {path}, and ignores it{hint}")
+                self._remark(entry, f"corosync ignores the unknown key {entry.key} in {path}{hint}")
 
     # --- values -------------------------------------------------------------------------------------------
 
@@ -137,7 +139,7 @@ class _Reader:
             known = [one.value for one in Transport]
             listed = ", ".join(known)
             hint = closest(entry.value, known)
-            self._refuse(entry, f"{entry.value!r} is no transport that is known here ({listed}){hint}")
+            self._refuse(entry, f"unsupported transport {entry.value!r} (supported: {listed}){hint}")
             return Transport.KNET
 
     def _group(self, interface: Section, transport: Transport) -> Address | None:
@@ -147,12 +149,15 @@ class _Reader:
         try:
             group = ip_address(entry.value)
         except ValueError:
-            self._refuse(entry, f"mcastaddr: {entry.value!r} is no address")
+            self._refuse(entry, f"mcastaddr: {entry.value!r} is not an IP address")
             return None
         if not group.is_multicast:
-            self._refuse(entry, f"mcastaddr: {group} is no multicast address")
+            self._refuse(entry, f"mcastaddr: {group} is not a multicast address")
         elif not transport.needs_multicast:
-            self._remark(entry, f"{transport.value} sends no multicast: mcastaddr has no effect")
+            self._remark(
+                entry,
+                f"mcastaddr has no effect because the {transport.value} transport does not use multicast",
+            )
         return group
 
     def _nodes(self, totem: Section) -> Iterator[ClusterNode]:
@@ -160,13 +165,15 @@ class _Reader:
         for section in (node for one in self._root.named("nodelist") for node in one.named("node")):
             address = section.last("ring0_addr")
             if address is None:
-                self._refuse(section, "a node without ring0_addr")
+                self._refuse(section, "this node has no ring0_addr")
                 continue
             number = self._whole(section, "nodeid", 1, (1 << 32) - 1)
             entry = section.last("nodeid")
             if number is not None and entry is not None:
                 if number in seen:
-                    self._refuse(entry, f"the node of line {seen[number].line} has nodeid {number} too")
+                    self._refuse(
+                        entry, f"nodeid {number} is already used by the node on line {seen[number].line}"
+                    )
                 seen.setdefault(number, entry)
             yield ClusterNode(
                 address=address.value,
@@ -193,7 +200,9 @@ class _Reader:
         least_s = _LEAST_MS / 1000 * ((retransmits or _TOKENS_TO_LOSS) + 0.2)
         if entry is not None and token_s is not None and retransmit_s is None and token_s < least_s:
             self._refuse(
-                entry, f"corosync refuses it: with these retransmits at least {least_s * 1000:.0f} ms"
+                entry,
+                "corosync rejects this token timeout as too short for the number of retransmits; use at "
+                f"least {least_s * 1000:.0f} ms",
             )
         return Times(
             token_s=token_s,
@@ -217,7 +226,7 @@ class _Reader:
             return None
         if re.fullmatch(r"[0-9]{1,20}", entry.value) and least <= int(entry.value) <= most:
             return int(entry.value)
-        self._refuse(entry, f"{key}: {entry.value!r} is no number from {least} to {most}")
+        self._refuse(entry, f"{key}: expected a number from {least} to {most}, got {entry.value!r}")
         return None
 
     def _is_on(self, section: Section, key: str) -> bool:

@@ -21,7 +21,7 @@ def read_file(file: Path) -> ClusterConfig:
     try:
         data = file.read_bytes()
     except OSError as error:
-        message = f"cannot be read: {error.strerror}"
+        message = f"cannot read the file: {error.strerror}"
         raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
     return read(data, file)
 
@@ -29,12 +29,14 @@ def read_file(file: Path) -> ClusterConfig:
 def read(data: bytes | str, file: Path) -> ClusterConfig:
     """Parse a configuration. ``file`` is only used in error locations. Raises ScenarioError."""
     if len(data) > MOST_BYTES:
-        message = f"longer than {MOST_BYTES:,} bytes: no configuration of a cluster"
+        message = (
+            f"the file is larger than {MOST_BYTES:,} bytes, which is too large for a cluster configuration"
+        )
         raise ScenarioError((Problem(file=file, line=1, column=1, message=message),))
     try:
         text = data if isinstance(data, str) else decode(data)
     except UnicodeDecodeError as error:
-        message = "neither UTF-8 nor UTF-16: save it as UTF-8"
+        message = "the file is not encoded in UTF-8 or UTF-16; save it as UTF-8"
         raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
     text, is_xml = _normalize(text)
     return cluster_conf.read(text, file) if is_xml else corosync_conf.read(text, file)

@@ -58,11 +58,11 @@ def parse(text: str, file: Path, problems: list[Problem]) -> Section:
             continue
         refusal = _read(words, opened, number, column)
         if len(line.encode()) > LONGEST_LINE:
-            refusal = f"longer than the {LONGEST_LINE} bytes that corosync reads of a line"
+            refusal = f"the line is longer than corosync's limit of {LONGEST_LINE} bytes"
         if refusal:
             problems.append(Problem(file=file, line=number, column=column, message=refusal))
     for section in opened[1:]:
-        message = f"the section {section.name} is never closed: a line with }} is missing"
+        message = f'the section {section.name} is never closed; add a line with "}}"'
         problems.append(Problem(file=file, line=section.line, column=section.column, message=message))
     return root
 
@@ -76,9 +76,11 @@ def _read(words: str, opened: list[Section], number: int, column: int) -> str:
         opened[-1].entries.append(Entry(key=key.strip(), value=value.strip(), line=number, column=column))
         return ""
     if words != "}":
-        return 'neither "key: value" nor the beginning or end of a section: } stands on a line of its own'
+        return (
+            'expected "key: value" or the start or end of a section; a closing "}" must be on a separate line'
+        )
     if len(opened) == 1:
-        return "a } that closes nothing"
+        return 'unexpected "}": no section is open'
     opened.pop()
     return ""
 
@@ -86,12 +88,14 @@ def _read(words: str, opened: list[Section], number: int, column: int) -> str:
 def _open(words: str, opened: list[Section], number: int, column: int) -> str:
     """Parse a section header. Return an error message if corosync would reject it, or "" otherwise."""
     if len(opened) > DEEPEST:
-        return f"more than {DEEPEST} sections in each other: a line with }} is missing above"
+        return (
+            f'sections are nested more than {DEEPEST} levels deep; a closing "}}" is missing above this line'
+        )
     name, _, rest = words.partition("{")
     name = name.rstrip(" \t:")
     section = Section(name=name, line=number, column=column)
     opened[-1].sections.append(section)
     opened.append(section)
     if rest.strip():
-        return "what stands behind { belongs on a line of its own"
-    return "" if name else "a section without a name"
+        return 'unexpected text after "{"; move it to a separate line'
+    return "" if name else "this section has no name"

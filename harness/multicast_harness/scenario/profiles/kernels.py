@@ -20,16 +20,17 @@ _UP_TO: tuple[tuple[Version, str], ...] = (
 """Pairs of the last kernel version that a profile describes and the profile's name."""
 _LATER = "linux-bridge"
 _REPAIRED: Mapping[Version, str] = {
-    (2, 6): "2.6.32 of RHEL 6 from 2.6.32-431.23.1 on",
-    (3, 10): "3.10.0 of RHEL 7 and CentOS 7",
+    (2, 6): "the RHEL 6 kernel 2.6.32-431.23.1 or later",
+    (3, 10): "the 3.10.0 kernel of RHEL 7 and CentOS 7",
 }
 """For versions whose kernels differ, a description of the kernels that flood without a querier."""
 FORMER: Mapping[str, tuple[str, str]] = {
     "linux-3.11": (
         "linux-3.9",
         (
-            "linux-3.11 is the former name of linux-3.9, which filters though nobody asks; Linux 3.11 itself "
-            "floods then, as 3.10.0 of RHEL 7 does: for these write linux-4.19"
+            "the profile linux-3.11 was renamed to linux-3.9, which filters multicast even without a "
+            "querier; Linux 3.11 itself and the 3.10.0 kernel of RHEL 7 flood without a querier, so use "
+            "linux-4.19 for those kernels"
         ),
     ),
 }
@@ -46,9 +47,12 @@ def advice(name: str) -> str:
         return ""
     version = int(found[1]), int(found[2])
     if version in _REPAIRED:
-        return f": {_REPAIRED[version]} floods without a querier (linux-4.19), others filter (linux-3.9)"
+        return (
+            f"; use linux-4.19 for {_REPAIRED[version]}, which floods without a querier, or linux-3.9 for "
+            "other kernels of this version, which filter"
+        )
     profile = next((profile for last, profile in _UP_TO if version <= last), _LATER)
-    return f"; the bridge of Linux {version[0]}.{version[1]} is {profile}"
+    return f"; for the bridge in Linux {version[0]}.{version[1]}, use {profile}"
 
 
 def renamed(name: str) -> str:

@@ -48,10 +48,10 @@ SUFFIX = ".profile.yaml"
 MOST_GROUPS = 1_000_000
 """An upper bound that exceeds the table size of any switch."""
 
-_OWN_IS_EMULATED = "a profile of your own is emulated; "
+_OWN_IS_EMULATED = "a custom profile must use the emulated data plane; "
 _GENUINE = {
-    DataPlane.LINUX_BRIDGE: _OWN_IS_EMULATED + "the kernel's bridge is the profile linux-bridge",
-    DataPlane.OPENVSWITCH: _OWN_IS_EMULATED + "the genuine Open vSwitch is the profile ovs or ovs-strict",
+    DataPlane.LINUX_BRIDGE: _OWN_IS_EMULATED + "for the kernel bridge, use the profile linux-bridge",
+    DataPlane.OPENVSWITCH: _OWN_IS_EMULATED + "for the real Open vSwitch, use the profile ovs or ovs-strict",
 }
 
 _Choice = TypeVar("_Choice", bound=Enum)
@@ -61,21 +61,21 @@ Parse = Callable[[Scalar], object]
 
 def _words(scalar: Scalar) -> str:
     if not isinstance(scalar.value, str) or not scalar.value.strip():
-        raise ValueError("write some words")
+        raise ValueError("expected a non-empty string")
     return " ".join(scalar.value.split())
 
 
 def on_off(scalar: Scalar) -> bool:
     """Parse ``on`` or ``off``. Raises ValueError with a user-facing message."""
     if scalar.text not in {"on", "off"}:
-        message = f'"{scalar.text}" is neither on nor off'
+        message = f'expected on or off, got "{scalar.text}"'
         raise ValueError(message)
     return scalar.text == "on"
 
 
 def _true_false(scalar: Scalar) -> bool:
     if not isinstance(scalar.value, bool):
-        message = f'"{scalar.text}" is neither true nor false'
+        message = f'expected true or false, got "{scalar.text}"'
         raise ValueError(message)
     return scalar.value
 
@@ -88,7 +88,7 @@ def _whole(lowest: int, highest: int) -> Parse:
     def parse(scalar: Scalar) -> int:
         value = scalar.value
         if isinstance(value, bool) or not isinstance(value, int) or not lowest <= value <= highest:
-            message = f'"{scalar.text}" is no whole number from {lowest} to {highest}'
+            message = f'expected an integer from {lowest} to {highest}, got "{scalar.text}"'
             raise ValueError(message)
         return value
 
@@ -193,8 +193,8 @@ def _shipped(name: str) -> Path:
     known = names()
     name, _ = FORMER.get(name, (name, ""))
     if name not in known:
-        meant = advice(name) or closest(name, known) or f"; there are: {', '.join(known)}"
-        message = f'"{name}" is no profile{meant}'
+        meant = advice(name) or closest(name, known) or f"; available: {', '.join(known)}"
+        message = f'unknown profile "{name}"{meant}'
         raise ValueError(message)
     return FOLDER / f"{name}.yaml"
 
@@ -216,7 +216,7 @@ def _read(path: Path, heirs: tuple[Path, ...]) -> Profile:
     """Read a profile file. ``heirs`` is the chain of files that inherit from it, most derived first."""
     root = read(path)
     if not isinstance(root, Mapping):
-        raise ScenarioError((root.where.problem("a profile is a mapping of keys and values"),))
+        raise ScenarioError((root.where.problem("a profile file must be a mapping of keys to values"),))
     checker = _Checker(inherits=root.get("inherits") is not None)
     base = checker.read_base(root, (*heirs, path)) if checker.inherits else None
     checker.only_keys(root, (*IDENTITY, "inherits", "sources", *SETTINGS, "querier_defaults"))
@@ -226,7 +226,9 @@ def _read(path: Path, heirs: tuple[Path, ...]) -> Profile:
     querier = checker.querier(root)
     stem = _name_of(path)
     if identity.get("name", stem) != stem:
-        checker.complain((root.get("name") or root).where, f'the name is that of the file: "{stem}"')
+        checker.complain(
+            (root.get("name") or root).where, f'the profile name must match the file name; expected "{stem}"'
+        )
     if is_file(path.name) and (message := _GENUINE.get(identity.get("data_plane", DataPlane.EMULATED))):
         checker.complain((root.get("data_plane") or root).where, message)
     if not checker.problems:
@@ -263,10 +265,10 @@ def _base_file(name: str, heirs: tuple[Path, ...]) -> Path:
     """
     file = heirs[-1].parent / name if is_file(name) else _shipped(name)
     if is_file(name) and not file.is_file():
-        message = f'there is no file "{name}"'
+        message = f'the base profile file "{name}" does not exist'
         raise ValueError(message)
     if file.resolve() in [each.resolve() for each in heirs]:
-        message = f"it inherits from itself: {' -> '.join(_name_of(each) for each in (*heirs, file))}"
+        message = f"circular profile inheritance: {' -> '.join(_name_of(link) for link in (*heirs, file))}"
         raise ValueError(message)
     return file
 
@@ -360,11 +362,11 @@ class _Checker:
     def refuse_idle_sources(self) -> None:
         for name, (key, _) in self.sources.items():
             if name not in self.cited:
-                self.complain(key.where, f'nothing cites the source "{name}"')
+                self.complain(key.where, f'the source "{name}" is not cited by any setting')
 
     def _cite(self, scalar: Scalar) -> str:
         if scalar.text not in self.sources:
-            message = f'"{scalar.text}" is not among the sources above{closest(scalar.text, self.sources)}'
+            message = f'"{scalar.text}" is not defined under "sources"{closest(scalar.text, self.sources)}'
             raise ValueError(message)
         self.cited.add(scalar.text)
         return self.sources[scalar.text][1]
@@ -373,7 +375,7 @@ class _Checker:
         node = self._present(parent, key)
         if node is None or isinstance(node, Mapping):
             return node
-        self.complain(node.where, f'"{key}" is a mapping of keys and values')
+        self.complain(node.where, f'"{key}" must be a mapping of keys to values')
         return None
 
     def _parsed(self, parent: Mapping, key: str, parse: Parse | ListOf) -> object:
@@ -384,7 +386,7 @@ class _Checker:
 
     def _one(self, node: Node, key: str, parse: Parse) -> object:
         if not isinstance(node, Scalar):
-            self.complain(node.where, f'"{key}" is one value, not a collection')
+            self.complain(node.where, f'"{key}" must be a single value, not a list or mapping')
             return None
         try:
             return parse(node)
@@ -394,16 +396,16 @@ class _Checker:
 
     def _list(self, node: Node, key: str, parse: Parse) -> tuple[object, ...] | None:
         if not isinstance(node, Sequence):
-            self.complain(node.where, f'"{key}" is a list; [] is an empty one')
+            self.complain(node.where, f'"{key}" must be a list; use [] for an empty list')
             return None
         found = tuple(self._one(item, key, parse) for item in node.items)
         for index, (item, value) in enumerate(zip(node.items, found, strict=True)):
             if value is not None and value in found[:index]:
-                self.complain(item.where, "this stands twice in the list")
+                self.complain(item.where, "this item is listed twice")
         return found
 
     def _present(self, parent: Mapping, key: str) -> Node | None:
         node = parent.get(key)
         if node is None:
-            self.complain(parent.where, f'"{key}" is missing')
+            self.complain(parent.where, f'missing key "{key}"')
         return node

@@ -65,7 +65,7 @@ class DataPlane(Enum):
     @property
     def words(self) -> str:
         """A label that shows whether the switch is native or emulated."""
-        return "emulated" if self is DataPlane.EMULATED else "genuine"
+        return "emulated" if self is DataPlane.EMULATED else "native"
 
 
 class Habits(Enum):
@@ -92,7 +92,7 @@ class Provenance:
     fixed: bool = False
     inherited_from: str = ""
     file: str = field(default="", compare=False)
-    """The profile file that contains the value. Shipped profiles are named relative to the package."""
+    """The profile file that contains the value. A built-in profile is shown as ``profiles/NAME.yaml``."""
     line: int = field(default=0, compare=False)
 
     @property

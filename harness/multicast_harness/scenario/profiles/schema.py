@@ -42,7 +42,7 @@ _INHERITS: Schema = {
 def schema_for_profiles() -> Schema:
     """Return the schema for ``*.profile.yaml``."""
     described = {key: _value(Profile, field, parse) for key, (field, parse) in IDENTITY.items()}
-    described["data_plane"] = {"const": DataPlane.EMULATED.value}  # as read_profile has it for users' files
+    described["data_plane"] = {"const": DataPlane.EMULATED.value}  # required for custom profiles
     sources = {
         "type": "object",
         "description": "The source documents, keyed by the short name that values use to cite them.",

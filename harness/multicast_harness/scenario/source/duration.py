@@ -21,7 +21,7 @@ def parse(value: object) -> float:
     """Parse a duration to seconds. Raises ValueError with a user-facing message."""
     text = str(value).strip()
     if isinstance(value, bool) or not isinstance(value, str | int | float):
-        raise ValueError(_refusal(value, "write it as 250ms, 4s, 2m or 1h"))
+        raise ValueError(_refusal(value, "use a value such as 250ms, 4s, 2m or 1h"))
     if text in {"0", "0.0"}:
         return 0.0
     match = _WRITTEN.fullmatch(text)
@@ -30,7 +30,7 @@ def parse(value: object) -> float:
     number, unit = float(match["number"]), match["unit"]
     seconds = number / 1000 if unit == "ms" else number * _SECONDS[unit]
     if seconds > LONGEST_S:
-        raise ValueError(_refusal(text, "longer than a year"))
+        raise ValueError(_refusal(text, "the maximum is one year"))
     return seconds
 
 
@@ -56,17 +56,17 @@ def _plain(number: float) -> str:
 
 def _refusal(value: object, advice: str) -> str:
     if not isinstance(value, str):
-        return f'"{type(value).__name__}" is not a duration: {advice}'
-    shown = f'"{value}"' if len(value) <= 40 else f"a text of {len(value)} characters"
-    return f"{shown} is not a duration: {advice}"
+        return f'"{type(value).__name__}" is not a valid duration: {advice}'
+    shown = f'"{value}"' if len(value) <= 40 else f"a string of {len(value)} characters"
+    return f"{shown} is not a valid duration: {advice}"
 
 
 def _advice(text: str) -> str:
     if text.startswith("-"):
         return "it cannot be negative"
     if _NUMBER.fullmatch(text):
-        return f"it has no unit; write {text[:20]}s for seconds (or ms, m, h)"
+        return f"the unit is missing; use {text[:20]}s for seconds (other units: ms, m, h)"
     joined = text.replace(" ", "")
     if joined != text and _WRITTEN.fullmatch(joined):
-        return f"write {joined[:20]} without the space"
-    return "write a number with ms, s, m or h, such as 250ms, 4s, 2m or 1h"
+        return f"use {joined[:20]} without the space"
+    return "use a number followed by ms, s, m or h, such as 250ms, 4s, 2m or 1h"

@@ -28,7 +28,7 @@ MAX_BYTES = 1_000_000
 MAX_DEPTH = 40
 """The maximum nesting depth. The scenario language needs nine levels."""
 MAX_VALUES = 100_000
-"""The maximum number of values after alias expansion, by which ten lines can produce millions."""
+"""The maximum number of values after alias expansion, which can turn ten lines into millions of values."""
 MAX_DIGITS = 100
 """The maximum length of a number. Python itself rejects integers with more than 4300 digits."""
 
@@ -47,22 +47,28 @@ _NUMBERS: tuple[tuple[re.Pattern[str], Callable[[str], int | float]], ...] = (
 
 _UNPRINTABLE = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
-_NO_QUOTE = "is no quote of YAML: write the one of the keyboard"
+_NO_QUOTE = "is a typographic quote, which YAML does not recognise; use a straight quote"
 
 _PLAIN_WORDS = {
     "mapping values are not allowed in this context": (
-        'a ":" too many on this line, or a wrong indentation; text with ": " in it needs quotes'
+        'unexpected ":" or wrong indentation on this line; put quotes around text that contains ": "'
     ),
-    "did not find expected key": "this line does not fit those above it: look at its indentation and quotes",
-    "could not find expected ':'": 'a key without ":"',
-    "did not find expected ',' or ']'": 'a list begun with "[" in line {line} lacks a "," or its "]"',
-    "did not find expected ',' or '}'": 'a mapping begun with "{{" in line {line} lacks a "," or its "}}"',
-    "did not find expected '-' indicator": 'every item of this list begins with "- " in the same column',
-    "found unexpected end of stream": "the quoted text that began in line {line} is never closed",
+    "did not find expected key": (
+        "this line does not match the structure of the preceding lines; check its indentation and quotes"
+    ),
+    "could not find expected ':'": 'expected ":" after this key',
+    "did not find expected ',' or ']'": (
+        'the list that starts with "[" on line {line} is missing a "," or its closing "]"'
+    ),
+    "did not find expected ',' or '}'": (
+        'the mapping that starts with "{{" on line {line} is missing a "," or its closing "}}"'
+    ),
+    "did not find expected '-' indicator": 'every item of this list must start with "- " in the same column',
+    "found unexpected end of stream": "the quoted string that starts on line {line} is never closed",
     "did not find expected node content": "a value is missing here",
-    "block sequence entries are not allowed in this context": 'a list item ("- ") cannot stand here',
-    "block mapping entries are not allowed in this context": "a mapping cannot begin here",
-    "did not find expected <document start>": "something stands before the beginning of the document",
+    "block sequence entries are not allowed in this context": 'a list item ("- ") is not allowed here',
+    "block mapping entries are not allowed in this context": "a mapping is not allowed here",
+    "did not find expected <document start>": "unexpected content before the start of the document",
 }
 
 
@@ -74,14 +80,14 @@ def read(path: Path) -> Node:
             raw = stream.read(MAX_BYTES + 1)
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or str(error)
-        raise ScenarioError((start.problem(f"cannot be read: {reason}"),)) from error
+        raise ScenarioError((start.problem(f"cannot read the file: {reason}"),)) from error
     try:
         return parse(decode(raw), path)
     except UnicodeDecodeError as error:
         if len(raw) > MAX_BYTES:
             raise ScenarioError((_too_large(start),)) from error
         before = decode(raw[: error.start], "replace")
-        problem = _at_end_of(before, path).problem("not UTF-8; save the file in that encoding")
+        problem = _at_end_of(before, path).problem("the file is not valid UTF-8; save it as UTF-8")
         raise ScenarioError((problem,)) from error
 
 
@@ -94,7 +100,7 @@ def parse(text: str, file: Path) -> Node:
     unprintable = _UNPRINTABLE.search(text)
     if unprintable is not None:
         place = _at_end_of(text[: unprintable.start()], file)
-        message = f"a control character (U+{ord(unprintable[0]):04X}) cannot stand in YAML"
+        message = f"the control character U+{ord(unprintable[0]):04X} is not allowed in YAML"
         raise ScenarioError((place.problem(message),))
     builder = _Builder(file=file)
     try:
@@ -121,7 +127,9 @@ def _events(text: str) -> Iterator[yaml.Event]:
 
 
 def _too_large(start: FilePosition) -> Problem:
-    return start.problem(f"larger than {MAX_BYTES // 1_000_000} MB: this is no scenario")
+    return start.problem(
+        f"the file is larger than {MAX_BYTES // 1_000_000} MB, which is too large for a scenario"
+    )
 
 
 def _at_end_of(before: str, file: Path) -> FilePosition:
@@ -141,18 +149,18 @@ def _syntax(error: yaml.MarkedYAMLError, text: str, start: FilePosition) -> Prob
     )
     line = text[: mark.index].rpartition("\n")[2] if mark is not None else ""
     character = text[mark.index : mark.index + 1] if mark is not None else ""
-    problem = error.problem or "it cannot be read"
+    problem = error.problem or "the text cannot be parsed"
     if character == "\t" or "\t" in line[: len(line) - len(line.lstrip())]:
-        return where.problem("a tab: YAML is indented with spaces only")
+        return where.problem("found a tab; YAML must be indented with spaces")
     if mark is not None and text.startswith("```", mark.index):
-        return where.problem("a Markdown fence: keep only what stands between the two")
+        return where.problem("found a Markdown code fence; keep only the text between the fences")
     if problem == "found character that cannot start any token":
-        return where.problem(f'a value cannot begin with "{character}": put it in quotes')
+        return where.problem(f'an unquoted value cannot start with "{character}"; put the value in quotes')
     known = _PLAIN_WORDS.get(problem)
     if known is not None:
         message = known.format(line=where.line if began is None else began.line + 1)
     else:
-        message = f"not YAML: {problem}" + (f" ({error.context})" if error.context else "")
+        message = f"invalid YAML: {problem}" + (f" ({error.context})" if error.context else "")
     sign = (
         closing(text[mark.index :].partition("\n")[0])
         if mark is not None and mark is began
@@ -197,7 +205,10 @@ class _Builder:
             case yaml.DocumentStartEvent():
                 self._documents += 1
                 if self._documents > 1:
-                    self._complain(self._where(event), 'a second document ("---"): one file holds one')
+                    self._complain(
+                        self._where(event),
+                        'found a second YAML document ("---"); a file must contain only one document',
+                    )
                     raise _TooMuchError
             case yaml.ScalarEvent():
                 self._refuse_tag(event)
@@ -212,7 +223,7 @@ class _Builder:
     def _where(self, event: yaml.Event) -> FilePosition:
         mark = event.start_mark
         if mark is None:
-            raise AssertionError("PyYAML marks every event that it reads from a text")
+            raise AssertionError("expected PyYAML to provide a source position for every event")
         return FilePosition(file=self.file, line=mark.line + 1, column=mark.column + 1)
 
     def _complain(self, where: FilePosition, message: str) -> None:
@@ -222,7 +233,8 @@ class _Builder:
         if event.tag is not None:
             shown = event.tag.replace("tag:yaml.org,2002:", "!!")[:40]
             self._complain(
-                self._where(event), f'the tag "{shown}": tags are not used here; quotes make text of a value'
+                self._where(event),
+                f'the YAML tag "{shown}" is not supported; to make a value a string, put it in quotes',
             )
 
     def _scalar(self, event: yaml.ScalarEvent) -> Scalar:
@@ -234,7 +246,7 @@ class _Builder:
         if self._open and self._open[-1].flow and text[:1] in OPENING and (sign := left_open(text)):
             self._complain(where, f"{sign} {_NO_QUOTE}")  # it was split at a comma, and the rest is not a key
         if len(text) > MAX_DIGITS and any(pattern.fullmatch(text) for pattern, _ in _NUMBERS):
-            self._complain(where, f"a number of more than {MAX_DIGITS} digits")
+            self._complain(where, f"the number has more than {MAX_DIGITS} digits")
             return Scalar(value=text, text=text, where=where)
         return Scalar(value=resolve(text), text=text, where=where)
 
@@ -244,15 +256,19 @@ class _Builder:
             self._place(*self._anchors[name], None)
             return
         inside = any(collection.anchor == name for collection in self._open)
-        reason = "stands inside of what it repeats" if inside else f'has no "&{name}" before it'
-        self._complain(where, f'"*{name}" {reason}')
+        reason = (
+            "refers to a collection that contains the alias itself"
+            if inside
+            else f'has no preceding anchor "&{name}"'
+        )
+        self._complain(where, f'the alias "*{name}" {reason}')
         self._place(Scalar(value=None, text="", where=where), 1, None)
 
     def _begin(self, event: yaml.CollectionStartEvent) -> None:
         self._refuse_tag(event)
         where = self._where(event)
         if len(self._open) >= MAX_DEPTH:
-            self._complain(where, f"nested deeper than {MAX_DEPTH} levels")
+            self._complain(where, f"the file is nested more than {MAX_DEPTH} levels deep")
             raise _TooMuchError
         is_mapping = isinstance(event, yaml.MappingStartEvent)
         self._open.append(
@@ -286,20 +302,22 @@ class _Builder:
             parent.key = None
         parent.size += size
         if parent.size > MAX_VALUES:
-            self._complain(parent.where, f"more than {MAX_VALUES} values, repeated ones counted each time")
+            self._complain(
+                parent.where, f"the file has more than {MAX_VALUES} values after its aliases are expanded"
+            )
             raise _TooMuchError
 
     def _check_key(self, key: Node, parent: _Open) -> None:
         if not isinstance(key, Scalar):
-            self._complain(key.where, "a key must be a word, not a list or a mapping")
+            self._complain(key.where, "a key must be a string, not a list or a mapping")
         elif key.text == "<<":
-            self._complain(key.where, 'the merge key "<<" is not part of YAML 1.2: write the keys out')
+            self._complain(key.where, 'the merge key "<<" is not part of YAML 1.2; list the keys explicitly')
         elif not _is_word(key):
-            cure = f'put "{key.text[:40]}" in quotes' if key.text else "nothing stands before the colon"
-            self._complain(key.where, f"a key must be text: {cure}")
+            hint = f'put "{key.text[:40]}" in quotes' if key.text else "add a key before the colon"
+            self._complain(key.where, f"a key must be a string; {hint}")
         elif key.text in parent.entries:
             line = parent.entries[key.text][0].where.line
-            self._complain(key.where, f'"{key.text}" is here a second time, first in line {line}')
+            self._complain(key.where, f'duplicate key "{key.text}" (first defined on line {line})')
 
 
 def _is_word(key: Scalar) -> bool:

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 def closest(word: str, candidates: Iterable[str]) -> str:
     """Return ``; did you mean "x"?`` for the candidate closest to ``word``, or "" if none is close."""
-    from difflib import get_close_matches  # noqa: PLC0415  loaded for a slip of the pen alone
+    from difflib import get_close_matches  # noqa: PLC0415  only needed to report a typo
 
     by_folded: dict[str, str] = {}
     for candidate in sorted(candidates):

@@ -111,7 +111,7 @@ def _substitute(node: Node, parameters: AnyMapping[str, ScalarValue], problems: 
                 key = _scalar(old_key, parameters, problems)
                 key = Scalar(value=key.text, text=key.text, where=key.where)
                 if key.text in entries:
-                    problems.append(key.where.problem(f'"{key.text}" is here a second time'))
+                    problems.append(key.where.problem(f'duplicate key "{key.text}"'))
                 entries[key.text] = (key, _substitute(old_value, parameters, problems))
             return Mapping(entries=tuple(entries.values()), where=node.where)
         case _:
@@ -124,9 +124,11 @@ def _scalar(scalar: Scalar, parameters: AnyMapping[str, ScalarValue], problems: 
     unknown = [name for name in _PARAMETER.findall(scalar.value) if name.strip() not in parameters]
     for name in unknown:
         hint = closest(name, parameters) or _listed(parameters)
-        problems.append(scalar.where.problem(f'"{name.strip()}" is no parameter{hint}'))
+        problems.append(scalar.where.problem(f'unknown parameter "{name.strip()}"{hint}'))
     if "${" in _PARAMETER.sub("", scalar.value):
-        problems.append(scalar.where.problem('"${" without its "}": write ${name}'))
+        problems.append(
+            scalar.where.problem('"${" has no closing "}"; the syntax for a parameter is ${name}')
+        )
         return scalar
     if unknown:
         return scalar
@@ -150,4 +152,4 @@ def _text(value: ScalarValue) -> str:
 
 
 def _listed(parameters: AnyMapping[str, ScalarValue]) -> str:
-    return f"; there are: {', '.join(sorted(parameters))}" if parameters else "; there are none"
+    return f"; available: {', '.join(sorted(parameters))}" if parameters else "; no parameters are defined"

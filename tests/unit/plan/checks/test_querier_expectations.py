@@ -84,25 +84,52 @@ def test_a_silence_has_bounds_and_an_audience(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("expectation", "told"),
     [
-        ("router: n1, at: 20s, querier: none", "n1 has no querier of IGMP, so it knows of no other"),
-        ("router: n, at: 20s, querier: none", "n stands for n1, n2: name one of them"),
-        ("router: r1, at: 20s", "nothing to judge: write querier or mld_querier"),
+        (
+            "router: n1, at: 20s, querier: none",
+            "n1 has no IGMP querier, so it does not track the querier election",
+        ),
+        (
+            "router: n, at: 20s, querier: none",
+            "expected a single device name, but n expands to n1, n2; specify one of them",
+        ),
+        ("router: r1, at: 20s", "this expectation checks nothing; add querier or mld_querier"),
         ("router: r1, at: 200s, querier: none", "200 s is after the end of the scenario"),
-        ("queries: sw1, count: 1", "queries are counted at hosts: name one that is on sw1"),
-        ("router: sw1.10, at: 20s, querier: none", "sw1.10 is a switch: write switch: sw1.10"),
+        (
+            "queries: sw1, count: 1",
+            "queries can only be counted on hosts; specify a host that is connected to sw1",
+        ),
+        (
+            "router: sw1.10, at: 20s, querier: none",
+            'sw1.10 is a switch, not a router; use "switch: sw1.10" instead',
+        ),
         ("queries: n1", 'missing key "count"'),
         (
             "queries: n1, count: 1, source: n2",
-            "n2 has no querier of IGMP; of forged queries write the address",
+            "n2 has no IGMP querier; to count forged queries, specify their source address",
         ),
-        ("queries: n1, count: 1, source: fe80::1", "no query of IGMP comes from fe80::1"),
-        ("queries: n1, count: 1, protocol: mld, version: 3", "MLD has no version 3"),
-        ("queries: n1, count: 1, group: 239.1.1.1, protocol: mld", "239.1.1.1 is no group of MLD"),
-        ("queries: n1, count: 1, from: 50s, until: 40s", "the window is empty"),
-        ("queries: n1, count: 1, at: 50s", "queries are counted in a window: from and until"),
-        ("silence: totem", 'write "at_most: 2s" or "at_least: 10s", or both'),
-        ("silence: totem, at_most: 500ms", "totem is sent every 1 s: there is always a silence of that"),
-        ("silence: totem, at_most: 1s, at_least: 2s", "at_least is more than at_most: no time is both"),
+        (
+            "queries: n1, count: 1, source: fe80::1",
+            "fe80::1 is an IPv6 address, so it cannot be the source of IGMP queries",
+        ),
+        ("queries: n1, count: 1, protocol: mld, version: 3", "MLD version 3 does not exist"),
+        (
+            "queries: n1, count: 1, group: 239.1.1.1, protocol: mld",
+            "239.1.1.1 is an IPv4 group, so it cannot be used with MLD",
+        ),
+        (
+            "queries: n1, count: 1, from: 50s, until: 40s",
+            "the time window is empty: it starts at 50 s and ends at 40 s",
+        ),
+        (
+            "queries: n1, count: 1, at: 50s",
+            'unknown key "at"; queries are counted over a time window, so use "from" and "until"',
+        ),
+        ("silence: totem", 'no bound is given; add "at_most: 2s", "at_least: 10s" or both'),
+        (
+            "silence: totem, at_most: 500ms",
+            "at_most cannot be met: totem is sent every 1 s, so there is always a gap of that length",
+        ),
+        ("silence: totem, at_most: 1s, at_least: 2s", "at_least must not be greater than at_most"),
     ],
 )
 def test_mistakes_name_the_way_out(tmp_path: Path, expectation: str, told: str) -> None:

@@ -89,14 +89,29 @@ def test_a_path_of_what_if_names_a_device_with_dots(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("changed", "told"),
     [
-        ({"core": "sw-core.1"}, '"sw-core.1" would be VLAN 1 of sw-core: write sw-core-1'),
-        ({"node": "pve.7"}, '"pve.7" would be VLAN 7 of pve: write pve-7'),
+        (
+            {"core": "sw-core.1"},
+            (
+                '"sw-core.1" is not a valid device name, because it means VLAN 1 of sw-core; use sw-core-1 '
+                "instead"
+            ),
+        ),
+        (
+            {"node": "pve.7"},
+            '"pve.7" is not a valid device name, because it means VLAN 7 of pve; use pve-7 instead',
+        ),
         (
             {"settings": "{count: 2, on: edge.example.org}"},
-            "with count this would be pve-01.example.org1: write a name without dots",
+            (
+                '"count" cannot be used with a name that contains dots, because it would create '
+                "pve-01.example.org1; use a name without dots, or a separate entry for each device"
+            ),
         ),
-        ({"node": "pve..org"}, '"pve..org" is not a key'),
-        ({"settings": "{on: sw-core.example.org.30}"}, 'no VLAN "sw-core.example.org.30"'),
+        ({"node": "pve..org"}, '"pve..org" is not a valid key'),
+        (
+            {"settings": "{on: sw-core.example.org.30}"},
+            'unknown VLAN "sw-core.example.org.30": sw-core.example.org has VLANs 10 and 20',
+        ),
     ],
 )
 def test_what_would_be_ambiguous_is_a_mistake(tmp_path: Path, changed: dict[str, str], told: str) -> None:

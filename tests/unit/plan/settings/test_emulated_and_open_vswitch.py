@@ -63,14 +63,14 @@ def test_emulated_changes_what_makes_a_switch_and_nothing_else(
     [
         ("querier: on", "no querier"),
         ("querier: {version: 3}", "no querier"),
-        ("fast_leave: off", "always ends the membership of a port at once"),
+        ("fast_leave: off", "always removes a member port as soon as"),
         ("unregistered: drop", "cannot drop unregistered groups"),
-        ("membership_interval: 14s", "after 15 s to 1 h (mcast-snooping-aging-time), not 14 s"),
-        ("membership_interval: 0", "not never"),
-        ("router_port_interval: 60s", "keeps router ports for 180 s"),
+        ("membership_interval: 14s", "(mcast-snooping-aging-time) must be between 15 s and 1 h, got 14 s"),
+        ("membership_interval: 0", "got 0 (never expire)"),
+        ("router_port_interval: 60s", "fixed router port timeout of 180 s"),
         ("last_member_interval: 1s", "sends no queries after a leave"),
         ("last_member_count: 2", "sends no queries after a leave"),
-        ("mld: {snooping: on}", "one setting for IGMP and MLD"),
+        ("mld: {snooping: on}", "the same settings for IGMP and MLD"),
     ],
 )
 def test_what_open_vswitch_does_not_have_is_a_mistake(

@@ -86,22 +86,33 @@ def test_calls_of_nft_lose_what_was_for_the_shell():
 @pytest.mark.parametrize(
     ("tool", "text", "message"),
     [
-        ("iptables", "rm -rf /", "is not a rule of iptables"),
-        ("iptables", "iptables", "is not a rule of iptables"),
-        ("iptables", "# nothing\n", "this has no rules"),
-        ("nft", "#!/usr/sbin/nft -f\n", "this has no rules"),
-        ("iptables", f"ip6tables {MULTICAST}", "belongs under ip6tables"),
-        ("iptables", "-L -n", "changes no rules"),
-        ("iptables", "-A INPUT -m comment --comment 'open", "quote that is not closed"),
-        ("iptables", "-A INPUT --modprobe=/bin/sh -j DROP", "run a program"),
-        ("iptables", "-A INPUT --modp /bin/sh -j DROP", "run a program"),
-        ("iptables", "-M /bin/sh -A INPUT -j DROP", "run a program"),
-        ("iptables", "-vM /bin/sh -A INPUT -j DROP", "run a program"),
-        ("iptables", "*filter\n-A INPUT -M /bin/sh -j DROP\nCOMMIT", "run a program"),
-        ("iptables", "*filter\nid\nCOMMIT", '"id" is not a line of iptables-save'),
-        ("iptables", "*filter\n-A INPUT -j DROP", "ends with COMMIT"),
+        ("iptables", "rm -rf /", "is not an iptables rule"),
+        ("iptables", "iptables", "is not an iptables rule"),
+        ("iptables", "# nothing\n", "contains no iptables rules"),
+        ("nft", "#!/usr/sbin/nft -f\n", "contains no nft rules"),
+        ("iptables", f"ip6tables {MULTICAST}", 'move it under "ip6tables"'),
+        (
+            "iptables",
+            "-L -n",
+            (
+                '"-L -n" does not change any rules; it must contain one of -A, -I, -R, -D, -P, -F, -N, -X, '
+                "-E or -Z"
+            ),
+        ),
+        ("iptables", "-A INPUT -m comment --comment 'open", "unclosed quote"),
+        ("iptables", "-A INPUT --modprobe=/bin/sh -j DROP", "run another program"),
+        ("iptables", "-A INPUT --modp /bin/sh -j DROP", "run another program"),
+        ("iptables", "-M /bin/sh -A INPUT -j DROP", "run another program"),
+        ("iptables", "-vM /bin/sh -A INPUT -j DROP", "run another program"),
+        ("iptables", "*filter\n-A INPUT -M /bin/sh -j DROP\nCOMMIT", "run another program"),
+        ("iptables", "*filter\nid\nCOMMIT", '"id" is not valid iptables-save output'),
+        (
+            "iptables",
+            "*filter\n-A INPUT -j DROP",
+            'iptables-save output must end with COMMIT, but this text ends with "-A INPUT -j DROP"',
+        ),
         ("nft", 'include "/etc/nftables.conf"', "another file"),
-        ("nft", "nft 'add table inet f", "quote that is not closed"),
+        ("nft", "nft 'add table inet f", "unclosed quote"),
     ],
 )
 def test_what_is_no_rule_is_refused_with_the_reason(tool, text, message):
@@ -142,7 +153,7 @@ def test_what_a_keyboard_types_stays_without_a_note(text):
 
 def test_the_note_names_the_sign_and_what_it_is_taken_for():
     _, notes = as_typed("-m multiport –dports 5404,5405")
-    assert notes == ('"–dports" has a typographic dash (U+2013); it is taken as "--dports"',)
+    assert notes == ('"–dports" contains a typographic dash (U+2013); it is interpreted as "--dports"',)
 
 
 def scenario(folder, firewall):
@@ -175,8 +186,8 @@ def test_the_plan_carries_warnings_with_their_place_and_survives_its_file(tmp_pa
     path = scenario(tmp_path, '{iptables: ["-P INPUT DROP", "–A INPUT –p igmp -j DROP"]}')
     (plan,) = build_all(path)
     assert [(one.line, one.column, one.message[:13]) for one in plan.warnings] == [
-        (7, 62, '"–A" has a ty'),
-        (7, 62, '"–p" has a ty'),
+        (7, 62, '"–A" contains'),
+        (7, 62, '"–p" contains'),
     ]
     saved = tmp_path / "plan.json"
     saved.write_text(plan_file.dump(plan), encoding="utf-8")
@@ -186,12 +197,12 @@ def test_the_plan_carries_warnings_with_their_place_and_survives_its_file(tmp_pa
 @pytest.mark.parametrize(
     ("firewall", "message"),
     [
-        ("{iptables: ['-P INPUT DROP', 'rm -rf /']}", ':7:62: "rm -rf /" is not a rule of iptables'),
+        ("{iptables: ['-P INPUT DROP', 'rm -rf /']}", ':7:62: "rm -rf /" is not an iptables rule'),
         ("{}", "this firewall has no rules"),
         ("{iptables: []}", "this firewall has no rules"),
         ("{iptable: '-P INPUT DROP'}", 'unknown key "iptable"; did you mean "iptables"'),
-        ("{iptables: {drop: igmp}}", "write a text or a list of texts"),
-        ("{nft: ''}", "write a text or a list of texts"),
+        ("{iptables: {drop: igmp}}", "expected a non-empty string or a list of non-empty strings"),
+        ("{nft: ''}", "expected a non-empty string or a list of non-empty strings"),
     ],
 )
 def test_mistakes_have_a_place_and_a_reason(tmp_path, firewall, message):

@@ -110,9 +110,9 @@ def test_settings_change_while_it_runs_and_are_told_in_words(tmp_path: Path) -> 
         "most_groups": 0,
         "fast_leave_ports": frozenset({"p1"}),
     }
-    assert second.text == "sw1: most groups without limit, checks none, fast leave at p1"
+    assert second.text == "sw1: most groups unlimited, checks none, fast leave on p1"
     assert "report suppression on" in first.text and "on topology change flood" in first.text
-    assert "checks hops, router-alert, fast leave at p2, p3" in first.text
+    assert "checks hops, router-alert, fast leave on p2, p3" in first.text
 
 
 def test_each_protocol_has_its_own_settings(tmp_path: Path) -> None:
@@ -130,7 +130,9 @@ def test_a_switch_queries_in_a_version_that_it_reads(tmp_path: Path) -> None:
     settings = "profile: vmware-vds-snooping, newest_version: 2"
     querier = planned(tmp_path, settings).switch("sw1").behaviour[Dialect.IGMP].querier
     assert querier is not None and querier.version == 2
-    with pytest.raises(ScenarioError, match="the switch reads IGMPv2 at most"):
+    with pytest.raises(
+        ScenarioError, match="the querier version is too high: the switch supports only versions up to IGMPv2"
+    ):
         planned(tmp_path, f"{settings}, querier: {{version: 3}}")
 
 
@@ -178,7 +180,7 @@ def test_groups_of_ports_are_those_of_their_vlan(tmp_path: Path) -> None:
         [("239.1.1.1", "p2")],
     ]
     (step,) = plan.actions
-    assert step.text == "sw1.20: static groups 239.1.1.2 at p2"
+    assert step.text == "sw1.20: static groups 239.1.1.2 on p2"
 
 
 def test_a_linux_bridge_takes_static_groups_of_both_protocols(tmp_path: Path) -> None:
@@ -215,7 +217,7 @@ def test_a_querier_can_be_told_to_be_wrong(tmp_path: Path) -> None:
     assert querier is not None and (querier.yields, querier.router_alert) == (False, False)
     assert querier.ignores == (IgnoredQuery.OFF_SUBNET, IgnoredQuery.HOPS)
     assert querier.prefix_length == plan.prefix_length == 16
-    assert "yields to nobody, no router alert, ignores queries off-subnet and ttl" in describe(plan)
+    assert "never yields, no router alert, ignores queries (off-subnet and ttl)" in describe(plan)
 
 
 @pytest.mark.parametrize("name", profiles.names())
@@ -245,18 +247,27 @@ def test_a_switch_begins_as_its_profile_says(tmp_path: Path, name: str) -> None:
         ("above_most_groups: refused", "is not one of refuse, snooping-off"),
         ("relay_records_to: everyone", "is not one of router-ports, all"),
         ("on_topology_change: floods", 'did you mean "flood"?'),
-        ("most_groups: -1", "is out of bounds: it must be at least 0"),
-        ("fast_leave_ports: n9", 'sw1 has no port "n9"'),
-        ("static_groups: {239.1.1.1: n9}", 'sw1 has no port "n9"'),
+        ("most_groups: -1", '"-1" is out of range: it must be at least 0'),
+        ("fast_leave_ports: n9", 'sw1 has no port or neighbour named "n9"'),
+        ("static_groups: {239.1.1.1: n9}", 'sw1 has no port or neighbour named "n9"'),
         ("static_groups: {10.1.1.1: n1}", "is not a multicast group"),
-        ("static_groups: {224.0.0.5: n1}", "224.0.0.5 has no members: it goes to every port"),
-        ("static_groups: {ff15::1: n1}", "ff15::1 is of IPv6: write mld: {static_groups: ...}"),
-        ("mld: {static_groups: {239.1.1.1: n1}}", "239.1.1.1 is of IPv4: write it without mld"),
+        (
+            "static_groups: {224.0.0.5: n1}",
+            "224.0.0.5 is always flooded to every port, so it cannot have member ports",
+        ),
+        ("static_groups: {ff15::1: n1}", 'ff15::1 is an IPv6 group; move it to "mld: {static_groups: ...}"'),
+        ("mld: {static_groups: {239.1.1.1: n1}}", '239.1.1.1 is an IPv4 group; move it out of "mld"'),
         ("refused_groups: {239.1.1.1/16: n1}", "did you mean 239.1.0.0/16?"),
-        ("refused_groups: {224.0.0.0/3: n1}", "are not multicast groups alone"),
-        ("refused_groups: {television: n1}", '"television" is no group'),
-        ("storm_control: 500", '"500" is not a rate'),
-        ("storm_control: {n9: 1/s}", 'sw1 has no port "n9"'),
+        (
+            "refused_groups: {224.0.0.0/3: n1}",
+            (
+                "224.0.0.0/3 is not entirely within the multicast range (224.0.0.0/4 for IPv4, ff00::/8 "
+                "for IPv6)"
+            ),
+        ),
+        ("refused_groups: {television: n1}", '"television" is not a multicast group or prefix'),
+        ("storm_control: 500", '"500" is not a valid rate'),
+        ("storm_control: {n9: 1/s}", 'sw1 has no port or neighbour named "n9"'),
         ("mld: {storm_control: 1/s}", 'unknown key "storm_control"'),
         ("report_supression: on", 'did you mean "report_suppression"?'),
     ],
@@ -273,7 +284,7 @@ def test_open_vswitch_has_none_of_them(tmp_path: Path) -> None:
     with pytest.raises(ScenarioError) as caught:
         planned(tmp_path, f"profile: ovs, {EVERYTHING}")
     said = [problem.message for problem in caught.value.problems]
-    assert sorted(said) == [f"Open vSwitch has no setting {name}" for name in sorted(SET)]
+    assert sorted(said) == [f"Open vSwitch does not support {name}" for name in sorted(SET)]
 
 
 def test_a_plan_in_words_tells_what_is_special(tmp_path: Path) -> None:
@@ -281,14 +292,16 @@ def test_a_plan_in_words_tells_what_is_special(tmp_path: Path) -> None:
     assert "rules:" not in plain
     told = describe(planned(tmp_path, f"profile: class-c, {EVERYTHING}"))
     assert (
-        "rules: looks up MAC addresses; reads no IGMPv3; filters by source; "
-        "no joins of any source in the SSM range; "
-        "fast leave at p2, p3; no unregistered groups at p1; "
-        "storm control 500/s at p1, 0.1/s at p3; "
-        "static groups 239.192.0.1 at p1 p3, 239.1.1.1 at p2; "
-        "refuses 239.5.0.0 to 239.5.255.255 at p2; checks hops, router-alert; 100 groups, floods above; "
-        "7 groups a port, floods above; router ports from PIM; reports to all ports; "
-        "reports with sources and leaves to all ports; ignores queries for a group; "
+        "rules: forwards by MAC address; does not support IGMPv3; filters by source; "
+        "ignores any-source joins in the SSM range; "
+        "fast leave on p2, p3; does not flood unregistered groups to p1; "
+        "storm control 500/s on p1, 0.1/s on p3; "
+        "static groups 239.192.0.1 on p1 p3, 239.1.1.1 on p2; "
+        "ignores reports for 239.5.0.0 to 239.5.255.255 on p2; checks hops, router-alert; "
+        "at most 100 groups, then floods all multicast; "
+        "at most 7 groups per port, then floods all multicast; "
+        "learns router ports from PIM hellos; forwards reports to all ports; "
+        "forwards IGMPv3 reports and leave messages to all ports; ignores group-specific queries; "
         "suppresses reports; on a topology change: flood"
     ) in told
 

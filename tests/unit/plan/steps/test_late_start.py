@@ -79,12 +79,16 @@ def test_a_cluster_on_a_late_node_starts_with_it(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("late", "traffic", "told"),
     [
-        ("on: sw1, starts: 60s, port: down", TOTEM, "starts connects its cable: leave port: down out"),
-        ("on: sw1, starts: 200s", TOTEM, "it starts when the scenario is over, at 200 s"),
+        (
+            "on: sw1, starts: 60s, port: down",
+            TOTEM,
+            '"port: down" conflicts with "starts", which brings the link up',
+        ),
+        ("on: sw1, starts: 200s", TOTEM, "the device must start before the end of the scenario (200 s)"),
         (
             "on: sw1, starts: 60s",
             TOTEM + "\n  fast: {omping: [n1, late], count: 5}",
-            "late starts at 60 s, and fast runs on it from 0 s on: write start: 60s",
+            'fast starts at 0 s, but its host late does not start until 60 s; set "start: 60s"',
         ),
     ],
 )

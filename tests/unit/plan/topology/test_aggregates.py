@@ -46,7 +46,7 @@ def test_the_switch_has_one_port_for_all_cables(planned):
         ("p2", "n2"),
         ("p3", "sw2"),
     ]
-    assert plan.host("n1").bond == "bond of eno1 and eno2 and eno3 (802.3ad, LACPDUs slow, hash layer2)"
+    assert plan.host("n1").bond == "bond of eno1 and eno2 and eno3 (802.3ad, LACP rate slow, hash layer2)"
     assert plan.relayed == ()
 
 
@@ -105,17 +105,23 @@ def test_a_repair_leaves_the_other_cables_as_they_are(planned):
         (
             "[sw1, sw1, sw1]",
             "[sw1, sw2]",
-            "a bond in mode 802.3ad ends at one switch (a stack is one), and not at sw1 and sw2",
+            (
+                "a bond in mode 802.3ad cannot connect to sw1 and sw2: all member links must connect to "
+                "the same switch (a stack counts as one switch)"
+            ),
         ),
         (
             "802.3ad",
             "balance-xor, lacp_rate: fast",
-            "lacp_rate is a setting of 802.3ad, and not of balance-xor",
+            "lacp_rate does not apply to bond mode balance-xor; it is only valid for 802.3ad",
         ),
         (
             "802.3ad",
             "802.3ad, resend_igmp: 2",
-            "resend_igmp is a setting of active-backup, balance-tlb, balance-alb, and not of 802.3ad",
+            (
+                "resend_igmp does not apply to bond mode 802.3ad; it is only valid for active-backup, "
+                "balance-tlb, balance-alb"
+            ),
         ),
     ],
 )
@@ -126,8 +132,11 @@ def test_what_a_mode_does_not_have_is_said(planned, old, new, message):
 def test_what_cannot_happen_to_a_cable_is_said(planned):
     steps = ", ".join(f'{{at: 10s, link_down: "n1:eno{number}"}}' for number in (1, 2, 3))
     assert mistakes(planned, steps=steps) == [
-        "then every link of n1 is down: write n1 here, which is all of them"
+        (
+            "this step would take down the last member link of n1; to take down the whole bond, specify n1 "
+            "instead"
+        )
     ]
     assert mistakes(planned, steps='{at: 10s, repair: "n1:eno2"}') == [
-        "n1:eno2 has no impairment at that time: there is nothing to repair"
+        "there is nothing to repair: the link n1:eno2 has no impairment at that time"
     ]

@@ -96,7 +96,7 @@ def test_a_cable_is_named_by_its_ends_or_its_interface(planned):
     for name in ("[n1, sw1]", '"n1:eno1"', '"sw1:p1"', '"n1.bond:eno1"'):
         assert changes_over(planned(f"{{at: 10s, link_down: {name}}}")) == [(10.1, "eno2")], name
     (text,) = mistakes(planned, steps="{at: 10s, link_down: n1}")
-    assert text == "n1 is connected by several cables: name a port (n1.bond:eno1, n1.bond:eno2)"
+    assert text == "n1 is connected by several links; specify a port (n1.bond:eno1, n1.bond:eno2)"
 
 
 def test_a_node_that_starts_later_is_plugged_in_with_all_its_cables(planned):
@@ -118,12 +118,24 @@ def test_switches_know_the_node_by_its_name(planned):
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
-        ("[sw1, sw2]", "[sw1, sw]", '"sw" stands for 2 switches; a cable ends at one'),
-        ("[sw1, sw2]", "[sw1, sw3]", 'no switch "sw3"; did you mean "sw"?'),
-        ("[sw1, sw2]", "sw1", "this list needs 2 entries and has 1"),
-        ("sw2]}", "sw2], primary: eth1}", "primary is one of its cables: eno1, eno2"),
-        ("bond:", "on: sw1, bond:", "the cables of a bond end where its own on says: write it there alone"),
-        ("single:", "n1.bond:", "the bond of n1 is called n1.bond, as another device is"),
+        (
+            "[sw1, sw2]",
+            "[sw1, sw]",
+            '"sw" expands to 2 switches, but a member link connects to only one switch',
+        ),
+        ("[sw1, sw2]", "[sw1, sw3]", 'unknown switch "sw3"; did you mean "sw"?'),
+        ("[sw1, sw2]", "sw1", "wrong number of entries: expected at least 2, got 1"),
+        (
+            "sw2]}",
+            "sw2], primary: eth1}",
+            "primary does not identify exactly one member link of the bond; use one of: eno1, eno2",
+        ),
+        (
+            "bond:",
+            "on: sw1, bond:",
+            'an interface with a bond cannot also have "on"; list the switches only under the bond\'s "on"',
+        ),
+        ("single:", "n1.bond:", "the bond of n1 needs the name n1.bond, which another device already uses"),
     ],
 )
 def test_what_cannot_be_is_said(planned, old, new, message):
@@ -161,7 +173,7 @@ def test_cables_with_a_hash_join_a_bridge_as_one(planned):
     assert [(link.a, link.b) for link in plan.links if "br1" in str(link)] == [(("br1", "p3"), ("sw1", "p2"))]
     assert [action.text for action in plan.actions] == [
         "silence br1:eno2 <-> sw1",
-        "br1:eno2 is left out: no LACPDU for 3 s",
+        "br1:eno2 is removed from the bond: no LACPDU received for 3 s",
     ]
 
 
@@ -171,12 +183,12 @@ def test_cables_with_a_hash_join_a_bridge_as_one(planned):
         (
             "[[sw1, sw2]]",
             "[[sw1, br2]]",
-            "br2 has a bond: its cables to other switches are those of the bond",
+            "br2 has a bond, so its links to other switches must be member links of that bond",
         ),
         (
             "{count: 2, bond",
             "{vlans: [1], bond",
-            "a bond is of a switch without VLANs; write a link for each cable",
+            "a bond is not supported on a switch with VLANs; define each member as a separate link instead",
         ),
     ],
 )

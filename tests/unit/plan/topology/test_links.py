@@ -77,7 +77,7 @@ def test_impairments_add_up_silences_end_by_themselves_and_a_repair_ends_all(tmp
       {at: 6s, restore: {between: [n1, sw1]}},
       {at: 7s, repair: n1},
     """
-    igmp, large = "nothing passes; of IGMP", "nothing passes; of packets larger than 900 bytes"
+    igmp, large = "all frames dropped for IGMP", "all frames dropped for packets larger than 900 bytes"
     assert states(planned(tmp_path, steps)) == [
         {"n1": ("loss 10%",), "sw1": ("loss 10%",)},
         {"n1": ("loss 10%", igmp)},
@@ -102,7 +102,9 @@ def test_only_cables_that_ever_hold_frames_are_relayed(tmp_path: Path) -> None:
 
 def test_an_impairment_says_itself() -> None:
     slow = Impairment(kind=FrameKind.MLD, larger_than=0, rate_bit_s=64000, queue_bytes=900, duplicate=0.015)
-    assert str(slow) == "rate 64kbit/s, queue 900 bytes, 1.5% doubled; of MLD, packets larger than 0 bytes"
+    assert (
+        str(slow) == "rate 64kbit/s, queue 900 bytes, duplication 1.5% for MLD, packets larger than 0 bytes"
+    )
     assert str(Impairment(delay_s=0.02, jitter_s=0.005)) == "delay 20 ms +- 5 ms"
 
 

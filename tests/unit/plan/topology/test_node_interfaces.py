@@ -74,11 +74,15 @@ def test_of_two_interfaces_in_one_network_the_default_one_answers(planned):
 @pytest.mark.parametrize(
     ("old", "new", "told"),
     [
-        ("n: {count: 2, ", "n: {count: 2, mtu: 9000, ", "with nics each interface has its own mtu"),
-        ("n: {count: 2, ", "n: {count: 2, default_route: eth0, ", "one of its interfaces: ens1, ens2"),
+        ("n: {count: 2, ", "n: {count: 2, mtu: 9000, ", '"mtu" cannot be set on a device that has "nics"'),
+        (
+            "n: {count: 2, ",
+            "n: {count: 2, default_route: eth0, ",
+            "default_route must be one of the node's interfaces: ens1, ens2",
+        ),
         ("clerk: {on: office}", "clerk: {on: office, rp_filter: 1}", "a node with several interfaces"),
         ("clerk: {on: office}", "clerk: {}", 'missing key "on"'),
-        ("to: n.ens2", "to: n.ens3", 'no node "n.ens3"; did you mean "n.ens2"'),
+        ("to: n.ens2", "to: n.ens3", 'unknown node "n.ens3"; did you mean "n.ens2"?'),
     ],
 )
 def test_mistakes_are_told_with_what_to_write(planned, old, new, told):

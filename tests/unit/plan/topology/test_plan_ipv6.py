@@ -77,7 +77,10 @@ def test_a_link_of_ipv6_carries_1280_bytes(tmp_path: Path, written: str, host: s
     with pytest.raises(ScenarioError) as found:
         planned(tmp_path, rest=variants)
     (told,) = found.value.problems
-    assert told.message == f"too small for IPv6, which {host} uses here: write 1280 or more"
+    assert (
+        told.message
+        == f"the MTU of {host} is too small for IPv6, which this scenario uses; set it to at least 1280"
+    )
     assert planned(tmp_path, group="239.1.1.1", rest=variants).ipv6 is False
 
 

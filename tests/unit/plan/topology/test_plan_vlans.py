@@ -208,15 +208,15 @@ def test_a_plan_reads_as_people_speak_of_vlans(tmp_path: Path) -> None:
     text = describe(planned(tmp_path, TWO + "    - {between: [sw1.10, sw2.30], state: down}\n"))
     assert "\nsw1.20: VLAN 20 of sw1, Class C" in text
     assert "  sw1:p3 - sw2:p3, VLANs 10 20, MTU 1500\n" in text
-    assert "  sw1:p4 - sw2:p4, joins sw1.10 and sw2.30, MTU 1500, down\n" in text
+    assert "  sw1:p4 - sw2:p4, connects sw1.10 and sw2.30, MTU 1500, down\n" in text
 
 
 def test_a_ring_in_one_vlan_is_told_and_rings_of_different_vlans_are_none(tmp_path: Path) -> None:
     ring = TWO.replace("    - [sw1, sw2]\n", "    - {between: [sw1, sw2], vlans: [10]}\n    - [sw1, sw2]\n")
     assert complaints(tmp_path, ring) == [
         (
-            "sw1.10 and sw2.10 are connected twice, which is a loop, and these switches run no spanning "
-            "tree; with spanning_tree: on one of the two links is blocked"
+            "sw1.10 and sw2.10 are connected twice, which forms a loop without a spanning "
+            'tree; set "spanning_tree: on" to block one of the two links'
         )
     ]
     apart = TWO.replace("- [sw1, sw2]", "- [sw1.10, sw2.10]\n    - [sw1.20, sw2.20]")
@@ -339,7 +339,7 @@ timeline:
 def test_two_trunks_of_different_vlans_must_be_told_apart(tmp_path: Path) -> None:
     apart = TWO.replace("- [sw1, sw2]", "- [sw1.10, sw2.10]\n    - [sw1.20, sw2.20]")
     assert complaints(tmp_path, apart + "timeline: [{at: 1s, link_down: [sw1, sw2]}]\n") == [
-        "sw1 and sw2 are connected by several cables: name a port (sw1:p3, sw1:p4)"
+        "sw1 and sw2 are connected by several links; specify a port (sw1:p3, sw1:p4)"
     ]
     (action,) = planned(tmp_path, apart + "timeline: [{at: 1s, link_down: [sw1.20, sw2.20]}]\n").actions
     assert ends(action) == {("sw1.20", "p4"), ("sw2.20", "p4")}
@@ -355,30 +355,37 @@ def test_two_trunks_of_different_vlans_must_be_told_apart(tmp_path: Path) -> Non
         (
             "vlans: [10, 20]}",
             "vlans: [10, 20, 4095]}",
-            '"4095" is not a VLAN: VLANs are numbered from 1 to 4094',
+            '"4095" is not a valid VLAN ID; use a number from 1 to 4094',
         ),
         (
             "vlans: [10, 20]}",
             "vlans: {10: {}, 20: {}, 0: {}}}",
-            '"0" is not a VLAN: VLANs are numbered from 1 to 4094',
+            '"0" is not a valid VLAN ID; use a number from 1 to 4094',
         ),
         (
             "vlans: [10, 20]}",
             "vlans: []}",
-            "vlans is empty: list some VLANs, or leave the key out",
+            '"vlans" is empty; list at least one VLAN or remove the key',
         ),
         (
             "vlans: [10, 20]}",
             "vlans: {10: {qerier: on}, 20: {}}}",
             'unknown key "qerier"; did you mean "querier"?',
         ),
-        (", vlan: 10}", ", vlan: ten}", '"ten" is not a VLAN: VLANs are numbered from 1 to 4094'),
-        (", vlan: 10}", "}", "sw1 has VLANs 10 and 20: say which: vlan: 10, or on: sw1.10"),
-        ("[sw1.20, sw2.20]", "[sw1.20, sw2.40]", 'no VLAN "sw2.40": sw2 has VLANs 10, 20 and 30'),
+        (", vlan: 10}", ", vlan: ten}", '"ten" is not a valid VLAN ID; use a number from 1 to 4094'),
+        (
+            ", vlan: 10}",
+            "}",
+            'no VLAN is specified, but sw1 has VLANs 10 and 20; select one with "vlan: 10" or "on: sw1.10"',
+        ),
+        ("[sw1.20, sw2.20]", "[sw1.20, sw2.40]", 'unknown VLAN "sw2.40": sw2 has VLANs 10, 20 and 30'),
         (
             "- [sw1, sw2]",
             "- {between: [sw1, sw2], vlan: 10, vlans: [20]}",
-            "vlan makes an access link and vlans a trunk: write one of them",
+            (
+                'a link cannot have both "vlan" and "vlans"; use "vlan" for an access link or "vlans" for '
+                "a trunk"
+            ),
         ),
     ],
 )
@@ -390,7 +397,7 @@ def test_a_mistake_is_told_alone(tmp_path: Path, old: str, new: str, told: str) 
 
 def test_what_is_no_name_of_a_vlan(tmp_path: Path) -> None:
     (message,) = complaints(tmp_path, TWO + "timeline: [{at: 1s, restart_switch: sw1.x}]\n")
-    assert message == 'no switch "sw1.x"; did you mean "sw1"?'
+    assert message == 'unknown switch "sw1.x"; did you mean "sw1"?'
 
 
 def test_vlans_need_addresses(tmp_path: Path) -> None:
@@ -398,13 +405,16 @@ def test_vlans_need_addresses(tmp_path: Path) -> None:
     nodes = "nodes: {n: {count: 600, on: sw1.7}}"
     text = f"network: {{subnet: 10.0.0.0/22, switches: {{sw1: {{vlans: [{ids}]}}}}, {nodes}}}\n"
     (message,) = complaints(tmp_path, text)
-    assert message.endswith("switches 300 (each VLAN counts)")
+    assert message.endswith(
+        "the subnet 10.0.0.0/22 is too small for the number of devices: nodes 600, routers 0, switches "
+        "300 (each VLAN counts as a switch)"
+    )
 
 
 def test_names_of_a_vlan_that_went_with_a_wrong_form_are_not_told(tmp_path: Path) -> None:
     text = TWO.replace("sw1: {profile: class-c, vlans: [10, 20]}", "sw1: {profile: class-c, vlans: [10, x]}")
     steps = "timeline: [{at: 1s, restart_switch: sw1.20}]\n"
-    assert complaints(tmp_path, text + steps) == ['"x" is not a VLAN: VLANs are numbered from 1 to 4094']
+    assert complaints(tmp_path, text + steps) == ['"x" is not a valid VLAN ID; use a number from 1 to 4094']
 
 
 def test_one_querier_for_all_vlans_of_a_bridge_is_a_mistake_with_a_way_out(tmp_path: Path) -> None:
@@ -418,5 +428,7 @@ def test_one_querier_for_all_vlans_of_a_bridge_is_a_mistake_with_a_way_out(tmp_p
         build(load(path).variants[0])
 
     bridge("vlan_snooping: off")
-    with pytest.raises(ScenarioError, match=r"x\.scenario\.yaml:4:.*in that VLAN unregistered: router-ports"):
+    with pytest.raises(
+        ScenarioError, match=r"x\.scenario\.yaml:4:.*unregistered: router-ports. on that VLAN"
+    ):
         bridge("vlans: [10, 20], vlan_snooping: off")

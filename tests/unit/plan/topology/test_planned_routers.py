@@ -84,7 +84,7 @@ OF_R2 = (
 
 @pytest.mark.parametrize("routes", ["on", "[{from: down, groups: 239.1.0.0/16}]"])
 def test_two_routers_that_would_pass_it_round_in_circles_are_a_mistake(planned, routes):
-    with pytest.raises(ScenarioError, match=r"comes back to sw\d by another way, and would go round"):
+    with pytest.raises(ScenarioError, match=r"returns to sw\d by another path and circulates"):
         planned((OF_R2, SECOND + routes))
 
 
@@ -95,23 +95,36 @@ def test_two_routers_with_groups_of_their_own_are_none(planned):
 
 
 def test_both_interfaces_in_one_network_are_a_circle(planned):
-    with pytest.raises(ScenarioError, match="would go round until its TTL is used up"):
+    with pytest.raises(
+        ScenarioError,
+        match=(
+            "the multicast routes form a loop: traffic routed from sw1 to sw1 returns to sw1 by another "
+            "path and circulates until its TTL expires; route in only one direction, or use different "
+            "groups"
+        ),
+    ):
         planned(("eth1: {on: sw2,", "eth1: {on: sw1,"))
 
 
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        (("from: up", "from: uo"), 'routes: "uo" is none of its interfaces: up, down'),
-        (("routes: on}", "routes: all}"), "write on for every group, off, or a list of routes"),
+        (("from: up", "from: uo"), 'routes: the router has no interface "uo"; available: up, down'),
+        (("routes: on}", "routes: all}"), 'expected "on" (route every group), "off" or a list of routes'),
         (
             ("routes: on}", "routes: on, mtu: 9000}"),
-            "each interface has its own mtu: write it there",
+            '"mtu" cannot be set on a device that has "nics"; set it on each interface instead',
         ),
-        (("239.1.1.0/24", "10.1.1.0/24"), "10.1.1.0/24 are not multicast groups alone"),
+        (
+            ("239.1.1.0/24", "10.1.1.0/24"),
+            (
+                "10.1.1.0/24 is not entirely within the multicast range (224.0.0.0/4 for IPv4, ff00::/8 "
+                "for IPv6)"
+            ),
+        ),
         (
             ("nics: {eth0: {on: sw1}, eth1: {on: sw2, querier: off}}", "on: sw1"),
-            "routes lead from one interface to another: write those as nics",
+            '"routes" requires a router with several interfaces; define the interfaces under "nics"',
         ),
         (("nics: {eth0: {on: sw1}, eth1: {on: sw2, querier: off}}, routes: on", "querier: on"), "required"),
     ],

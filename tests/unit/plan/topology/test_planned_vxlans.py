@@ -47,22 +47,31 @@ def test_what_routers_join_carries_it_too(planned):
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        (("{h: br}", "{hh: br}"), 'no node "hh"'),
-        (("{h: br}", "{h: sw3}"), 'no bridge "sw3"'),
-        (("{h: br}", "{h: br1}"), "h stands for 2 hosts, and br1 for 1 bridges"),
-        (("links: [[sw1, sw2]]", "links: chain"), "with vxlans write links as a list"),
-        (("lan5:", "sw2:"), "sw2 is a switch and one of vxlans"),
-        (("on: [br1, br2]", "on: [br1, lan5]"), "guest2 is connected to lan5, which has no place"),
+        (("{h: br}", "{hh: br}"), 'unknown node "hh"'),
+        (("{h: br}", "{h: sw3}"), 'unknown bridge "sw3"'),
+        (
+            ("{h: br}", "{h: br1}"),
+            "the numbers of hosts and bridges must match, but h expands to 2 and br1 expands to 1",
+        ),
+        (
+            ("links: [[sw1, sw2]]", "links: chain"),
+            'a link layout cannot be combined with "vxlans", because it would also connect the overlays',
+        ),
+        (("lan5:", "sw2:"), "the name sw2 is used for both a switch and a VXLAN"),
+        (("on: [br1, br2]", "on: [br1, lan5]"), "guest2 cannot connect directly to the VXLAN lan5"),
         (("links: [[sw1, sw2]]", "links: [[br1, br2]]"), "loop"),
-        (("{h: br}", "{h: br}, on_port: guest1"), "guest1 is none of the endpoints of lan5"),
-        (("239.0.0.5, endpoints: {h: br}", '"ff15::5", endpoints: {h: br}, on_port: h1'), "a group of IPv4"),
+        (("{h: br}", "{h: br}, on_port: guest1"), "guest1 is not an endpoint of lan5"),
+        (
+            ("239.0.0.5, endpoints: {h: br}", '"ff15::5", endpoints: {h: br}, on_port: h1'),
+            "on_port is only modelled for IGMP; use an IPv4 group",
+        ),
         (
             ("expect:", "timeline: [{at: 1s, set: {switch: lan5, snooping: on}}]\nexpect:"),
-            "lan5 is a VXLAN, which has neither settings nor tables",
+            'cannot apply the step "lan5: snooping on": lan5 is a VXLAN, which has no settings or tables',
         ),
         (
             ("    lan5:", "    lan6: {group: 239.0.0.6, vni: 2, endpoints: {h1: br1}}\n    lan5:"),
-            "lan6 has the number 2 too",
+            "VNI 2 is already used by lan6",
         ),
     ],
 )

@@ -161,14 +161,14 @@ def test_the_blocked_link_is_down_at_both_ports_and_says_why(tmp_path: Path) -> 
 def test_actions_of_the_tree_stand_in_the_timeline_in_words(tmp_path: Path) -> None:
     plan = planned(tmp_path, "{at: 20s, link_down: [sw1, sw2]}, {at: 80s, link_up: [sw1, sw2]}")
     told = [(action.at_s, action.text) for action in plan.actions]
-    topology = [f"spanning tree: sw{number} hears of a topology change" for number in (1, 2, 3)]
+    topology = [f"spanning tree: sw{number} is notified of a topology change" for number in (1, 2, 3)]
     assert told == [
         (20.0, "link sw1:p2 - sw2:p2 down"),
-        (50.0, "spanning tree: sw2:p3 - sw3:p2 forwards"),
+        (50.0, "spanning tree: sw2:p3 - sw3:p2 starts forwarding"),
         *((50.0, text) for text in topology),
-        (80.0, "link sw1:p2 - sw2:p2 up (spanning tree: forwards in 30 s)"),
+        (80.0, "link sw1:p2 - sw2:p2 up (spanning tree: starts forwarding in 30 s)"),
         (80.0, "spanning tree: sw2:p3 - sw3:p2 is blocked"),
-        (110.0, "spanning tree: sw1:p2 - sw2:p2 forwards"),
+        (110.0, "spanning tree: sw1:p2 - sw2:p2 starts forwarding"),
         *((110.0, text) for text in topology),
     ]
     assert [len(action.ends) for action in plan.actions] == [2, 2, 0, 0, 0, 0, 2, 2, 0, 0, 0]

@@ -61,14 +61,23 @@ def test_ranges_count_over_octets_and_in_both_families() -> None:
 @pytest.mark.parametrize(
     ("groups", "told"),
     [
-        ("groups: 239.1.1.0-239.1.2.0", "257 groups are too many for one stream: it may have 256"),
-        ("groups: 239.1.1.2-239.1.1.1", "239.1.1.2 is after 239.1.1.1: write the lower group first"),
-        ("groups: [239.1.1.1-239.1.1.3, 239.1.1.2]", "239.1.1.2 stands here twice"),
-        ("groups: [239.1.1.1, 'ff15::1']", "these groups are of IPv4 and of IPv6"),
-        ("groups: 239.1.1.1-ff15::1", "239.1.1.1 and ff15::1 are of different IP versions"),
+        ("groups: 239.1.1.0-239.1.2.0", "too many groups for one stream: got 257, but the maximum is 256"),
+        (
+            "groups: 239.1.1.2-239.1.1.1",
+            "the group range is reversed: 239.1.1.2 is higher than 239.1.1.1; put the lower group first",
+        ),
+        ("groups: [239.1.1.1-239.1.1.3, 239.1.1.2]", "the group 239.1.1.2 is listed twice"),
+        ("groups: [239.1.1.1, 'ff15::1']", "a stream cannot mix IPv4 and IPv6 groups"),
+        (
+            "groups: 239.1.1.1-ff15::1",
+            "a group range cannot mix IP versions, but it starts at 239.1.1.1 and ends at ff15::1",
+        ),
         ("groups: 239.1.1.1-3", '"3" is not an IPv4 address'),
-        ("groups: []", "write groups: 239.1.1.1-239.1.1.33, or a list of groups"),
-        ("groups: 239.1.1.1, group: 239.1.1.2", '"group" and "groups" say the same thing: keep one'),
+        ("groups: []", "expected a range of groups such as 239.1.1.1-239.1.1.33, or a list of groups"),
+        (
+            "groups: 239.1.1.1, group: 239.1.1.2",
+            'a stream cannot have both "group" and "groups"; use only one of them',
+        ),
         ("rate: 1/s", 'missing key "group"'),
     ],
 )

@@ -44,7 +44,9 @@ def test_groups_of_one_stream_share_and_others_do_not(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("other", ["mesh: all, group: 239.2.2.2, port: 4999", "corosync: all, port: 5000"])
 def test_nobody_else_has_the_port_of_a_shared_socket(tmp_path: Path, other: str) -> None:
-    with pytest.raises(ScenarioError, match="player has port 5000 for channels, whose groups share a socket"):
+    with pytest.raises(
+        ScenarioError, match=r"port 5000 on player .* socket that the groups of channels share"
+    ):
         planned(tmp_path, other=other)
     planned(tmp_path, other=other, receivers="n2")
 
@@ -61,9 +63,9 @@ def test_an_expectation_may_be_about_some_groups(tmp_path: Path) -> None:
 def test_a_limit_without_effect_is_warned_of(tmp_path: Path) -> None:
     def told(receivers: str) -> list[str]:
         warnings = planned(tmp_path, receivers=receivers).warnings
-        return [one.message for one in warnings if "with a socket" in one.message]
+        return [one.message for one in warnings if "igmp_max_memberships" in one.message]
 
     assert told("all") == []
-    assert [one.partition(":")[0] for one in told("n2")] == [
-        "player never joins more than one group with a socket"
+    assert [one.partition(";")[0] for one in told("n2")] == [
+        "igmp_max_memberships has no effect because no socket on player joins more than one group"
     ]

@@ -109,30 +109,43 @@ def test_a_prompt_and_typographic_quotes_do_no_harm():
     pasted = "root@n1:~# cat /etc/corosync/corosync.conf\n" + COROSYNC
     config = read(pasted, FILE)
     assert config.nodes == read(COROSYNC, FILE).nodes
-    assert "stands in no section" in config.remarks[0].message
+    assert "root@n1 is outside any section, so corosync ignores it" in config.remarks[0].message
 
 
 def test_unknown_keys_are_told_with_what_was_meant():
     (remark,) = read(COROSYNC.replace("token:", "tokn:"), FILE).remarks
     assert str(remark) == (
-        'corosync.conf:8:3: corosync knows no tokn in totem, and ignores it; did you mean "token"?'
+        'corosync.conf:8:3: corosync ignores the unknown key tokn in totem; did you mean "token"?'
     )
     (remark,) = read(CMAN.replace("netmtu", "net_mtu"), FILE).remarks
-    assert remark.message == 'cman knows no net_mtu in <totem>; did you mean "netmtu"?'
+    assert (
+        remark.message == 'cman does not recognise the attribute net_mtu in <totem>; did you mean "netmtu"?'
+    )
 
 
 @pytest.mark.parametrize(
     ("old", "new", "said"),
     [
-        ("transport: udp", "transport: upd", "6:3 'upd' is no transport"),
-        ("239.192.3.20", "10.0.0.1", "11:5 mcastaddr: 10.0.0.1 is no multicast address"),
-        ("5407", "70000", "12:5 mcastport: '70000' is no number from 1 to 65535"),
-        ("token: 1000", "token: 100", "8:3 corosync refuses it: with these retransmits at least 126 ms"),
-        ("nodeid: 2", "nodeid: 1", "25:5 the node of line 19 has nodeid 1 too"),
-        ("quorum {", "quorum { provider: x", "30:1 what stands behind { belongs on a line of its own"),
-        ("# three nodes", "}", "1:1 a } that closes nothing"),
-        ("# three nodes", "three nodes", '1:1 neither "key: value" nor the beginning or end of a section'),
-        ("  version: 2", "  version: 2" + " " * 600, "3:3 longer than the 510 bytes"),
+        ("transport: udp", "transport: upd", "6:3 unsupported transport 'upd' (supported: udp, udpu, knet)"),
+        ("239.192.3.20", "10.0.0.1", "11:5 mcastaddr: 10.0.0.1 is not a multicast address"),
+        ("5407", "70000", "12:5 mcastport: expected a number from 1 to 65535, got '70000'"),
+        (
+            "token: 1000",
+            "token: 100",
+            (
+                "8:3 corosync rejects this token timeout as too short for the number of retransmits; use "
+                "at least 126 ms"
+            ),
+        ),
+        ("nodeid: 2", "nodeid: 1", "25:5 nodeid 1 is already used by the node on line 19"),
+        ("quorum {", "quorum { provider: x", '30:1 unexpected text after "{"; move it to a separate line'),
+        ("# three nodes", "}", '1:1 unexpected "}": no section is open'),
+        ("# three nodes", "three nodes", '1:1 expected "key: value" or the start or end of a section'),
+        (
+            "  version: 2",
+            "  version: 2" + " " * 600,
+            "3:3 the line is longer than corosync's limit of 510 bytes",
+        ),
     ],
 )
 def test_mistakes_that_corosync_refuses(old, new, said):
@@ -146,16 +159,22 @@ def test_a_section_that_is_never_closed():
 
 def test_udp_without_a_name_has_no_group():
     text = COROSYNC.replace("cluster_name", "# cluster_name").replace("mcastaddr", "# mcastaddr")
-    assert "udp needs a cluster_name or a mcastaddr" in wrong(text)[0]
+    assert "the udp transport has no multicast group" in wrong(text)[0]
 
 
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ('<!DOCTYPE a [<!ENTITY b SYSTEM "/etc/passwd">]><cluster name="&b;"/>', "a document type"),
-        ("<cluster><cman></cluster>", "no XML: mismatched tag"),
-        ('<cluster><cman transport="tcp"/></cluster>', "transport: cman knows no 'tcp'"),
-        ('<cluster><clusternodes><clusternode nodeid="1"/></clusternodes></cluster>', "without a name"),
+        (
+            '<!DOCTYPE a [<!ENTITY b SYSTEM "/etc/passwd">]><cluster name="&b;"/>',
+            "document type declarations are not supported because they can include other content",
+        ),
+        ("<cluster><cman></cluster>", "invalid XML: mismatched tag"),
+        ('<cluster><cman transport="tcp"/></cluster>', "transport: cman does not support 'tcp'"),
+        (
+            '<cluster><clusternodes><clusternode nodeid="1"/></clusternodes></cluster>',
+            "this clusternode element has no name attribute",
+        ),
     ],
 )
 def test_mistakes_in_xml(text, said):
@@ -163,7 +182,10 @@ def test_mistakes_in_xml(text, said):
 
 
 def test_too_long_a_file_is_refused_at_once():
-    assert "no configuration of a cluster" in wrong(" " * (MOST_BYTES + 1))[0]
+    assert (
+        "the file is larger than 1,000,000 bytes, which is too large for a cluster configuration"
+        in wrong(" " * (MOST_BYTES + 1))[0]
+    )
 
 
 @pytest.mark.parametrize(

@@ -89,17 +89,26 @@ def test_a_heir_of_a_genuine_switch_is_emulated(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        (LAB.replace("-ex", "-xe"), ['2:11: "juniper-xe" is no profile; did you mean "juniper-ex"?']),
-        (LAB.replace("juniper-ex", "[rfc-4541]"), ['2:11: "inherits" is one value, not a collection']),
-        (LAB.replace("juniper-ex", "x.profile.yaml"), ['2:11: there is no file "x.profile.yaml"']),
-        (LAB.replace("juniper-ex", "lab.profile.yaml"), ["2:11: it inherits from itself: lab -> lab"]),
-        (LAB.replace("name: lab\n", ""), ['1:1: "name" is missing']),
-        (LAB.replace(", verified: true", ""), ['5:22: "verified" is missing']),
+        (LAB.replace("-ex", "-xe"), ['2:11: unknown profile "juniper-xe"; did you mean "juniper-ex"?']),
+        (
+            LAB.replace("juniper-ex", "[rfc-4541]"),
+            ['2:11: "inherits" must be a single value, not a list or mapping'],
+        ),
+        (
+            LAB.replace("juniper-ex", "x.profile.yaml"),
+            ['2:11: the base profile file "x.profile.yaml" does not exist'],
+        ),
+        (LAB.replace("juniper-ex", "lab.profile.yaml"), ["2:11: circular profile inheritance: lab -> lab"]),
+        (LAB.replace("name: lab\n", ""), ['1:1: missing key "name"']),
+        (LAB.replace(", verified: true", ""), ['5:22: missing key "verified"']),
         (
             LAB.replace("juniper-ex", "rfc-4514").replace("10m", "10"),
             [
-                '2:11: "rfc-4514" is no profile; did you mean "rfc-4541"?',
-                '5:30: "10" is not a duration: it has no unit; write 10s for seconds (or ms, m, h)',
+                '2:11: unknown profile "rfc-4514"; did you mean "rfc-4541"?',
+                (
+                    '5:30: "10" is not a valid duration: the unit is missing; use 10s for seconds (other '
+                    "units: ms, m, h)"
+                ),
             ],
         ),
         (
@@ -116,7 +125,7 @@ def test_a_circle_is_named_where_it_closes(tmp_path: Path) -> None:
     written(tmp_path, "one", "name: one\ninherits: two.profile.yaml\n")
     written(tmp_path, "two", "name: two\ninherits: ./one.profile.yaml\n")
     assert mistakes(tmp_path, LAB.replace("juniper-ex", "one.profile.yaml")) == [
-        "two.profile.yaml:2:11: it inherits from itself: lab -> one -> two -> one"
+        "two.profile.yaml:2:11: circular profile inheritance: lab -> one -> two -> one"
     ]
 
 

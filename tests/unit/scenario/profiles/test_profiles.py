@@ -157,27 +157,37 @@ def test_the_kernels_differ_where_their_history_says() -> None:
 @pytest.mark.parametrize(
     ("kernel", "said"),
     [
-        ("2.6.32-431.el6", "(linux-4.19), others filter (linux-3.9)"),
-        ("3.2", "the bridge of Linux 3.2 is linux-3.9"),
+        (
+            "2.6.32-431.el6",
+            "floods without a querier, or linux-3.9 for other kernels of this version, which filter",
+        ),
+        ("3.2", 'unknown profile "linux-3.2"; for the bridge in Linux 3.2, use linux-3.9'),
         (
             "3.10",
-            "3.10.0 of RHEL 7 and CentOS 7 floods without a querier (linux-4.19), others filter (linux-3.9)",
+            (
+                'unknown profile "linux-3.10"; use linux-4.19 for the 3.10.0 kernel of RHEL 7 and CentOS '
+                "7, which floods without a querier, or linux-3.9 for other kernels of this version, which "
+                "filter"
+            ),
         ),
-        ("3.10.0-1160.el7.x86_64", "(linux-4.19), others filter (linux-3.9)"),
-        ("3.12", "the bridge of Linux 3.12 is linux-4.19"),
-        ("4.18", "the bridge of Linux 4.18 is linux-4.19"),
-        ("5.15.0", "the bridge of Linux 5.15 is linux-bridge"),
+        (
+            "3.10.0-1160.el7.x86_64",
+            "floods without a querier, or linux-3.9 for other kernels of this version, which filter",
+        ),
+        ("3.12", 'unknown profile "linux-3.12"; for the bridge in Linux 3.12, use linux-4.19'),
+        ("4.18", 'unknown profile "linux-4.18"; for the bridge in Linux 4.18, use linux-4.19'),
+        ("5.15.0", 'unknown profile "linux-5.15.0"; for the bridge in Linux 5.15, use linux-bridge'),
     ],
 )
 def test_who_writes_the_number_of_a_kernel_is_told_its_profile(kernel: str, said: str) -> None:
-    with pytest.raises(ValueError, match="is no profile") as caught:
+    with pytest.raises(ValueError, match="unknown profile") as caught:
         profiles.load(f"linux-{kernel}")
     assert str(caught.value).endswith(said)
 
 
 def test_a_former_name_still_opens_its_profile_and_says_what_it_is() -> None:
     assert profiles.load("linux-3.11") == profiles.load("linux-3.9")
-    assert "Linux 3.11 itself floods" in profiles.renamed("linux-3.11")
+    assert "Linux 3.11 itself and the 3.10.0 kernel of RHEL 7 flood" in profiles.renamed("linux-3.11")
     assert [name for name in SHIPPED if profiles.renamed(name)] == []
 
 
@@ -228,12 +238,12 @@ def test_the_classes_are_definitions_and_not_in_doubt() -> None:
 @pytest.mark.parametrize(
     ("name", "said"),
     [
-        ("juniper-xe", '"juniper-xe" is no profile; did you mean "juniper-ex"?'),
-        ("../x", f'"../x" is no profile; there are: {", ".join(SHIPPED)}'),
+        ("juniper-xe", 'unknown profile "juniper-xe"; did you mean "juniper-ex"?'),
+        ("../x", f'unknown profile "../x"; available: {", ".join(SHIPPED)}'),
     ],
 )
 def test_an_unknown_profile_is_told_with_the_nearest(name: str, said: str) -> None:
-    with pytest.raises(ValueError, match="is no profile") as caught:
+    with pytest.raises(ValueError, match="unknown profile") as caught:
         profiles.load(name)
     assert str(caught.value) == said
 
@@ -244,7 +254,7 @@ def test_an_unknown_profile_is_told_with_the_nearest(name: str, said: str) -> No
         (
             "value: on, source: snooping",
             "value: onn, source: snooping",
-            ['34:19: "onn" is neither on nor off'],
+            ['34:19: expected on or off, got "onn"'],
         ),
         (
             "value: never",
@@ -254,44 +264,53 @@ def test_an_unknown_profile_is_told_with_the_nearest(name: str, said: str) -> No
         (
             "value: 260s",
             "value: 260",
-            ['43:30: "260" is not a duration: it has no unit; write 260s for seconds (or ms, m, h)'],
+            [
+                (
+                    '43:30: "260" is not a valid duration: the unit is missing; use 260s for seconds '
+                    "(other units: ms, m, h)"
+                )
+            ],
         ),
         (
             "fast_leave:",
             "fast-leave:",
-            ['1:1: "fast_leave" is missing', '46:1: unknown key "fast-leave"; did you mean "fast_leave"?'],
+            ['1:1: missing key "fast_leave"', '46:1: unknown key "fast-leave"; did you mean "fast_leave"?'],
         ),
         (
             "last_member_count: {value: 2",
             "last_member_count: {value: 11",
-            ['45:28: "11" is no whole number from 0 to 10'],
+            ['45:28: expected an integer from 0 to 10, got "11"'],
         ),
         (
             "source: wiki",
             "source: wikki",
-            ['36:31: "wikki" is not among the sources above; did you mean "wiki"?'],
+            ['36:31: "wikki" is not defined under "sources"; did you mean "wiki"?'],
         ),
-        ("verified: true", "verified: maybe", ['34:57: "maybe" is neither true nor false']),
+        ("verified: true", "verified: maybe", ['34:57: expected true or false, got "maybe"']),
         ("class: C", "class: E", ['4:8: "E" is not one of A, B, C, D']),
-        ("name: juniper-ex", "name: other", ['1:7: the name is that of the file: "juniper-ex"']),
-        ("  version: {value: 2, source: wiki, verified: true}\n", "", ['68:3: "version" is missing']),
+        (
+            "name: juniper-ex",
+            "name: other",
+            ['1:7: the profile name must match the file name; expected "juniper-ex"'],
+        ),
+        ("  version: {value: 2, source: wiki, verified: true}\n", "", ['68:3: missing key "version"']),
         (
             "querier_defaults:",
             "querier_default:",
             [
-                '1:1: "querier_defaults" is missing',
+                '1:1: missing key "querier_defaults"',
                 '67:1: unknown key "querier_default"; did you mean "querier_defaults"?',
             ],
         ),
         (
             "data_plane: emulated",
             "data_plane: {value: emulated}",
-            ['5:13: "data_plane" is one value, not a collection'],
+            ['5:13: "data_plane" must be a single value, not a list or mapping'],
         ),
         (
             "snooping: {value: on, source: snooping-guide, verified: true}",
             "snooping: on",
-            ['34:11: "snooping" is a mapping of keys and values'],
+            ['34:11: "snooping" must be a mapping of keys to values'],
         ),
         (
             "checks: {value: []",
@@ -301,13 +320,13 @@ def test_an_unknown_profile_is_told_with_the_nearest(name: str, said: str) -> No
                     '54:32: "hop" is not one of router-alert, hops, traffic-class, destination; '
                     'did you mean "hops"?'
                 ),
-                "54:43: this stands twice in the list",
+                "54:43: this item is listed twice",
             ],
         ),
         (
             "checks: {value: []",
             "checks: {value: hops",
-            ['54:17: "value" is a list; [] is an empty one'],
+            ['54:17: "value" must be a list; use [] for an empty list'],
         ),
         (
             "fast_leave: {value: off,",
@@ -317,12 +336,12 @@ def test_an_unknown_profile_is_told_with_the_nearest(name: str, said: str) -> No
         (
             "last_member_count: {value: 2",
             "last_member_count: {fixed: on, value: 2",
-            ['45:28: "on" is neither true nor false'],
+            ['45:28: expected true or false, got "on"'],
         ),
         (
             "  timers: >-",
             "  idle: nothing cites this one\n  timers: >-",
-            ['21:3: nothing cites the source "idle"'],
+            ['21:3: the source "idle" is not cited by any setting'],
         ),
     ],
 )
@@ -344,11 +363,16 @@ def test_a_profile_of_ones_own_is_named_after_its_file(tmp_path: Path) -> None:
     with pytest.raises(ScenarioError) as caught:
         profiles.read_profile(path)
     assert [str(problem).removeprefix(f"{path}:") for problem in caught.value.problems] == [
-        '1:7: the name is that of the file: "lab"',
-        "5:13: a profile of your own is emulated; the kernel's bridge is the profile linux-bridge",
+        '1:7: the profile name must match the file name; expected "lab"',
+        (
+            "5:13: a custom profile must use the emulated data plane; for the kernel bridge, use the "
+            "profile linux-bridge"
+        ),
     ]
     path.write_text(GOOD.replace("name: juniper-ex\n", "name: lab\n").replace(": emulated", ": openvswitch"))
-    with pytest.raises(ScenarioError, match="emulated; the genuine Open vSwitch is the profile ovs or"):
+    with pytest.raises(
+        ScenarioError, match="emulated data plane; for the real Open vSwitch, use the profile ovs or"
+    ):
         profiles.read_profile(path)
 
 
@@ -363,7 +387,7 @@ def test_values_by_their_names_in_the_file() -> None:
 def test_a_list_is_no_profile(tmp_path: Path) -> None:
     path = tmp_path / "x.yaml"
     path.write_text("- 1\n")
-    with pytest.raises(ScenarioError, match="1:1: a profile is a mapping"):
+    with pytest.raises(ScenarioError, match="1:1: a profile file must be a mapping of keys to values"):
         profiles.read_profile(path)
 
 

@@ -95,18 +95,21 @@ def test_a_text_in_typographic_quotes_is_text() -> None:
     [
         (
             "why: \u201ca: b\u201d",
-            '1:8: a ":" too many on this line, or a wrong indentation; text',
+            '1:8: unexpected ":" or wrong indentation on this line; put quotes',
         ),
         (
             "a: 'b\u2019",
-            '1:4: the quoted text that began in line 1 is never closed; "\u2019" (U+2019) is no quote',
+            (
+                '1:4: the quoted string that starts on line 1 is never closed; "\u2019" (U+2019) is a '
+                "typographic quote"
+            ),
         ),
         (
             "{why: \u201cone, two\u201d}",
-            '1:7: "\u201c" (U+201C) is no quote of YAML: write the one of the keyboard',
+            '1:7: "“" (U+201C) is a typographic quote, which YAML does not recognise; use a straight quote',
         ),
-        ("a: 1\n```\nmore", "2:1: a Markdown fence: keep only what stands between the two"),
-        ("a:\n\tb: 1\nc:\n  d: 1", "2:1: a tab: YAML is indented with spaces only"),
+        ("a: 1\n```\nmore", "2:1: found a Markdown code fence; keep only the text between the fences"),
+        ("a:\n\tb: 1\nc:\n  d: 1", "2:1: found a tab; YAML must be indented with spaces"),
     ],
 )
 def test_what_is_not_certain_is_named(text: str, said: str) -> None:

@@ -28,21 +28,42 @@ def test_parse(written: object, seconds: float) -> None:
 @pytest.mark.parametrize(
     ("written", "said"),
     [
-        (5, '"5" is not a duration: it has no unit; write 5s for seconds (or ms, m, h)'),
-        ("1.5", '"1.5" is not a duration: it has no unit; write 1.5s for seconds (or ms, m, h)'),
-        ("-4s", '"-4s" is not a duration: it cannot be negative'),
-        ("4 s", '"4 s" is not a duration: write 4s without the space'),
-        ("4sec", '"4sec" is not a duration: write a number with ms, s, m or h, such as 250ms, 4s, 2m or 1h'),
-        ("", '"" is not a duration: write a number with ms, s, m or h, such as 250ms, 4s, 2m or 1h'),
-        ("٣s", '"٣s" is not a duration: write a number with ms, s, m or h, such as 250ms, 4s, 2m or 1h'),
-        (True, '"bool" is not a duration: write it as 250ms, 4s, 2m or 1h'),
-        (None, '"NoneType" is not a duration: write it as 250ms, 4s, 2m or 1h'),
-        ("9000h", '"9000h" is not a duration: longer than a year'),
-        (400 * "9" + "s", "a text of 401 characters is not a duration: longer than a year"),
+        (5, '"5" is not a valid duration: the unit is missing; use 5s for seconds (other units: ms, m, h)'),
+        (
+            "1.5",
+            (
+                '"1.5" is not a valid duration: the unit is missing; use 1.5s for seconds (other units: '
+                "ms, m, h)"
+            ),
+        ),
+        ("-4s", '"-4s" is not a valid duration: it cannot be negative'),
+        ("4 s", '"4 s" is not a valid duration: use 4s without the space'),
+        (
+            "4sec",
+            (
+                '"4sec" is not a valid duration: use a number followed by ms, s, m or h, such as 250ms, '
+                "4s, 2m or 1h"
+            ),
+        ),
+        (
+            "",
+            '"" is not a valid duration: use a number followed by ms, s, m or h, such as 250ms, 4s, 2m or 1h',
+        ),
+        (
+            "٣s",
+            (
+                '"٣s" is not a valid duration: use a number followed by ms, s, m or h, such as 250ms, 4s, '
+                "2m or 1h"
+            ),
+        ),
+        (True, '"bool" is not a valid duration: use a value such as 250ms, 4s, 2m or 1h'),
+        (None, '"NoneType" is not a valid duration: use a value such as 250ms, 4s, 2m or 1h'),
+        ("9000h", '"9000h" is not a valid duration: the maximum is one year'),
+        (400 * "9" + "s", "a string of 401 characters is not a valid duration: the maximum is one year"),
     ],
 )
 def test_parse_says_what_is_wrong(written: object, said: str) -> None:
-    with pytest.raises(ValueError, match="is not a duration: ") as caught:
+    with pytest.raises(ValueError, match="is not a valid duration: ") as caught:
         duration.parse(written)
     assert str(caught.value) == said
 
@@ -87,7 +108,7 @@ def test_nothing_but_a_refusal(written: object) -> None:
     try:
         assert duration.parse(written) >= 0
     except ValueError as error:
-        assert "is not a duration: " in str(error)
+        assert "is not a valid duration: " in str(error)
 
 
 @given(st.integers(0, 86_400_000))

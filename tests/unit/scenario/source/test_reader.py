@@ -94,40 +94,54 @@ def test_an_alias_repeats_the_node_of_its_anchor() -> None:
     [
         ("", ["1:1: the file is empty"]),
         ("# nothing\n", ["1:1: the file is empty"]),
-        ("a:\n\tb: 1\nc:\n  d: 1", ["2:1: a tab: YAML is indented with spaces only"]),
+        ("a:\n\tb: 1\nc:\n  d: 1", ["2:1: found a tab; YAML must be indented with spaces"]),
         (
             "a: b: c",
-            ['1:5: a ":" too many on this line, or a wrong indentation; text with ": " in it needs quotes'],
+            [
+                (
+                    '1:5: unexpected ":" or wrong indentation on this line; put quotes around text that '
+                    'contains ": "'
+                )
+            ],
         ),
-        ("a: [1,\nb\n", ['1:4: a list begun with "[" in line 1 lacks a "," or its "]"']),
-        ("a: {x: 1,\n  y: 3]", ['2:7: a mapping begun with "{" in line 1 lacks a "," or its "}"']),
-        ("a: 'x\n", ["1:4: the quoted text that began in line 1 is never closed"]),
-        ("a: 1\nb\n", ['2:1: a key without ":"']),
-        ("a: @x", ['1:4: a value cannot begin with "@": put it in quotes']),
-        ("a: *x", ['1:4: "*x" has no "&x" before it']),
-        ("a: &x [*x]", ['1:8: "*x" stands inside of what it repeats']),
-        ("--- 1\n--- 2", ['2:1: a second document ("---"): one file holds one']),
-        ("a: !!str 1", ['1:4: the tag "!!str": tags are not used here; quotes make text of a value']),
-        ("a: !x {}", ['1:4: the tag "!x": tags are not used here; quotes make text of a value']),
-        ("a: \x01", ["1:4: a control character (U+0001) cannot stand in YAML"]),
-        ("a:\n - \ud800", ["2:4: a control character (U+D800) cannot stand in YAML"]),
-        ("a: " + 101 * "9", ["1:4: a number of more than 100 digits"]),
-        ("? \n: 4", ["1:2: a key must be text: nothing stands before the colon"]),
-        (41 * "[", ["1:41: nested deeper than 40 levels"]),
-        (5000 * "- ", ["1:81: nested deeper than 40 levels"]),
+        ("a: [1,\nb\n", ['1:4: the list that starts with "[" on line 1 is missing a "," or its closing "]"']),
+        (
+            "a: {x: 1,\n  y: 3]",
+            ['2:7: the mapping that starts with "{" on line 1 is missing a "," or its closing "}"'],
+        ),
+        ("a: 'x\n", ["1:4: the quoted string that starts on line 1 is never closed"]),
+        ("a: 1\nb\n", ['2:1: expected ":" after this key']),
+        ("a: @x", ['1:4: an unquoted value cannot start with "@"; put the value in quotes']),
+        ("a: *x", ['1:4: the alias "*x" has no preceding anchor "&x"']),
+        ("a: &x [*x]", ['1:8: the alias "*x" refers to a collection that contains the alias itself']),
+        (
+            "--- 1\n--- 2",
+            ['2:1: found a second YAML document ("---"); a file must contain only one document'],
+        ),
+        (
+            "a: !!str 1",
+            ['1:4: the YAML tag "!!str" is not supported; to make a value a string, put it in quotes'],
+        ),
+        ("a: !x {}", ['1:4: the YAML tag "!x" is not supported; to make a value a string, put it in quotes']),
+        ("a: \x01", ["1:4: the control character U+0001 is not allowed in YAML"]),
+        ("a:\n - \ud800", ["2:4: the control character U+D800 is not allowed in YAML"]),
+        ("a: " + 101 * "9", ["1:4: the number has more than 100 digits"]),
+        ("? \n: 4", ["1:2: a key must be a string; add a key before the colon"]),
+        (41 * "[", ["1:41: the file is nested more than 40 levels deep"]),
+        (5000 * "- ", ["1:81: the file is nested more than 40 levels deep"]),
         (
             "a: 1\n<<: {}\n010: x\na: 2\n? [k]\n: 3\nb: {c: 1, c: 2}\n",
             [
-                '2:1: the merge key "<<" is not part of YAML 1.2: write the keys out',
-                '3:1: a key must be text: put "010" in quotes',
-                '4:1: "a" is here a second time, first in line 1',
-                "5:3: a key must be a word, not a list or a mapping",
-                '7:11: "c" is here a second time, first in line 7',
+                '2:1: the merge key "<<" is not part of YAML 1.2; list the keys explicitly',
+                '3:1: a key must be a string; put "010" in quotes',
+                '4:1: duplicate key "a" (first defined on line 1)',
+                "5:3: a key must be a string, not a list or a mapping",
+                '7:11: duplicate key "c" (first defined on line 7)',
             ],
         ),
         (
             "a: 1\na: 2\nb: ]\n",
-            ['2:1: "a" is here a second time, first in line 1', "3:4: a value is missing here"],
+            ['2:1: duplicate key "a" (first defined on line 1)', "3:4: a value is missing here"],
         ),
     ],
 )
@@ -139,11 +153,13 @@ def test_aliases_cannot_multiply_without_end() -> None:
     ten = "x0: &x0 [1, 1, 1, 1, 1, 1, 1, 1, 1, 1]\n" + "".join(
         f"x{n}: &x{n} [{', '.join(10 * [f'*x{n - 1}'])}]\n" for n in range(1, 9)
     )
-    assert mistakes(ten) == ["5:5: more than 100000 values, repeated ones counted each time"]
+    assert mistakes(ten) == ["5:5: the file has more than 100000 values after its aliases are expanded"]
 
 
 def test_a_file_has_a_largest_size(tmp_path: Path) -> None:
-    assert mistakes("#" * (reader.MAX_BYTES + 1)) == ["1:1: larger than 1 MB: this is no scenario"]
+    assert mistakes("#" * (reader.MAX_BYTES + 1)) == [
+        "1:1: the file is larger than 1 MB, which is too large for a scenario"
+    ]
     big = tmp_path / "big.yaml"
     big.write_bytes(b"#" * (reader.MAX_BYTES + 1))
     with pytest.raises(ScenarioError, match="larger than 1 MB"):
@@ -160,14 +176,14 @@ def test_a_file_is_read_with_its_own_name(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("name", ["missing.yaml", "bad\0name.yaml", "."])
 def test_a_file_that_cannot_be_read_is_named(tmp_path: Path, name: str) -> None:
-    with pytest.raises(ScenarioError, match="cannot be read"):
+    with pytest.raises(ScenarioError, match="cannot read the file"):
         read(tmp_path / name)
 
 
 def test_a_file_in_another_encoding_is_pointed_at(tmp_path: Path) -> None:
     path = tmp_path / "latin.yaml"
     path.write_bytes("ä: 1\nb: ".encode() + "ö".encode("latin-1"))
-    with pytest.raises(ScenarioError, match=r"latin\.yaml:2:4: not UTF-8"):
+    with pytest.raises(ScenarioError, match=r"latin\.yaml:2:4: the file is not valid UTF-8"):
         read(path)
 
 

@@ -121,15 +121,15 @@ def test_every_unknown_parameter_is_told() -> None:
     with pytest.raises(ScenarioError) as caught:
         substitute(change("a: ${node}\nb: ['x${zzz}']\nc: ${nodes\n${name}: 1\nsw: 2"), PARAMETERS)
     assert [str(problem) for problem in caught.value.problems] == [
-        'change.yaml:1:4: "node" is no parameter; did you mean "nodes"?',
-        'change.yaml:2:5: "zzz" is no parameter; there are: name, nodes, none, on, share',
-        'change.yaml:3:4: "${" without its "}": write ${name}',
-        'change.yaml:5:1: "sw" is here a second time',
+        'change.yaml:1:4: unknown parameter "node"; did you mean "nodes"?',
+        'change.yaml:2:5: unknown parameter "zzz"; available: name, nodes, none, on, share',
+        'change.yaml:3:4: "${" has no closing "}"; the syntax for a parameter is ${name}',
+        'change.yaml:5:1: duplicate key "sw"',
     ]
 
 
 def test_without_parameters_that_is_said() -> None:
-    with pytest.raises(ScenarioError, match='"x" is no parameter; there are none'):
+    with pytest.raises(ScenarioError, match='unknown parameter "x"; no parameters are defined'):
         substitute(change("a: ${x}"), {})
 
 
