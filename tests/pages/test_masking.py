@@ -14,23 +14,23 @@ from multicast_harness.reporting.html.masking import Mask
         "a query from 0.0.0.0 to 224.0.0.1 at 300.0 s",
         "ff02::1 and 33:33:00:00:00:01, 1500 bytes, p3",
         "at 12:30:15 with version 6.1.2",
-        "n1 heard 3/4 of them",
+        "n1 received 3/4 of them",
     ],
 )
-def test_what_names_nobody_stays(text):
+def test_text_without_identifying_data_is_unchanged(text):
     assert Mask().text(text) == text
 
 
 def test_addresses_are_the_same_everywhere():
     mask = Mask()
-    first = mask.text("10.4.5.6 asks, fe80::1 and 00:1b:21:0a:0b:0c answer in 239.192.1.1")
-    assert first == "198.18.0.1 asks, 2001:db8::2 and 02:00:00:00:00:01 answer in 233.252.0.1"
+    first = mask.text("10.4.5.6 queries, fe80::1 and 00:1b:21:0a:0b:0c answer in 239.192.1.1")
+    assert first == "198.18.0.1 queries, 2001:db8::2 and 02:00:00:00:00:01 answer in 233.252.0.1"
     assert mask.text("10.4.5.6/24 is not 10.4.5.7") == "198.18.0.1/24 is not 198.18.0.3"
     assert mask.text("00:1B:21:0A:0B:0C") == "02:00:00:00:00:01"
 
 
 def test_paths_go():
-    assert Mask().text("see /home/schulze/berlin/lab.log: no room") == "see a file: no room"
+    assert Mask().text("see /home/schulze/berlin/lab.log: no space left") == "see a file: no space left"
 
 
 @pytest.mark.parametrize(

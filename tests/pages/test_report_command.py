@@ -77,8 +77,8 @@ def test_fault_and_fix_stand_side_by_side(runs, tmp_path):
     assert report(run_of(runs, "mended"), run_of(runs, "delivered"), "-o", file) is ExitCode.PASSED
     page = file.read_text(encoding="utf-8")
     assert 'class="results"' not in page
-    assert "stopped hearing heartbeat" in page
-    assert "heard everything" in page
+    assert "stopped receiving heartbeat" in page
+    assert "received every datagram" in page
 
 
 def test_broken_folders_are_named_and_the_others_shown(runs, capsys):
@@ -107,7 +107,7 @@ def test_only_reports_are_replaced(runs, tmp_path, capsys):
     own, notes = tmp_path / "own.html", tmp_path / "notes.html"
     notes.write_text("<html>my notes</html>", encoding="utf-8")
     assert report(runs, "-o", notes) is ExitCode.HOST_CANNOT
-    assert "is no report of mcast" in capsys.readouterr().err
+    assert "report written by mcast" in capsys.readouterr().err
     assert notes.read_text(encoding="utf-8") == "<html>my notes</html>"
     assert report(runs, "-o", own) is ExitCode.PASSED
     assert report(runs, "-o", own) is ExitCode.PASSED
@@ -121,7 +121,7 @@ def test_a_folder_without_runs(tmp_path, capsys):
 @pytest.mark.parametrize(
     "variants", [["delivered"], ["delivered", "mended"], ["delivered", "mended", "disappointed"]]
 )
-def test_a_masked_report_names_nobody(runs, tmp_path, variants):
+def test_a_masked_report_contains_no_names(runs, tmp_path, variants):
     file = tmp_path / "masked.html"
     folders = [run_of(runs, variant) for variant in variants]
     assert report(*folders, "--mask", "-o", file) is ExitCode.PASSED
@@ -133,7 +133,7 @@ def test_a_customers_report_says_what_to_type(runs, tmp_path):
     assert report(run_of(runs, "delivered"), "--for", "customer", "-o", file) is ExitCode.PASSED
     page = file.read_text(encoding="utf-8")
     assert "set protocols igmp interface vlan.VLAN-ID" in page
-    assert "What happens until then" in page
+    assert "Impact until the fix is in place" in page
     assert "mcast run" not in page
     assert str(runs) not in page
 

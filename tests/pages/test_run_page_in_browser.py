@@ -74,7 +74,9 @@ def test_the_failure_is_found_and_opened_by_keyboard(opened: Opened, runs: tuple
     browser.find_element(By.ID, "moment").send_keys(Keys.HOME)
     for _ in range(20):
         ActionChains(browser).send_keys(Keys.TAB).perform()
-        if "First wrong datagram of" in (browser.switch_to.active_element.get_attribute("aria-label") or ""):
+        if "First unexpected result of" in (
+            browser.switch_to.active_element.get_attribute("aria-label") or ""
+        ):
             break
     browser.switch_to.active_element.send_keys(Keys.ENTER)
     assert story.wrong is not None
@@ -98,7 +100,7 @@ def test_one_slider_moves_a_fault_and_its_fix(opened: Opened, runs: tuple[Shown,
     browser = opened(page_of(*fix, before=fault))
     browser.find_element(By.ID, "moment").send_keys(Keys.END)
     heard = [one.text for one in browser.find_elements(By.CLASS_NAME, "hearing")]
-    assert heard == ["Of 3 receivers 3 hear nothing.", "Of 3 receivers 3 hear everything."]
+    assert heard == ["Of 3 receivers, 3 receive no datagrams.", "Of 3 receivers, 3 receive all datagrams."]
 
 
 def test_what_can_be_operated_has_a_name(opened: Opened, runs: tuple[Shown, Shown]):

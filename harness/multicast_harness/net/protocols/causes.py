@@ -89,7 +89,7 @@ class CauseKind(Enum):
     NO_ROUTER_PORT_KNOWN = auto()
     """Unregistered groups flood until the switch knows a router port."""
 
-    # # real switches
+    # real switches
     READ_FROM_LINUX_BRIDGE = auto()
     """The change was read from the Linux bridge's tables, which do not record a cause."""
     READ_FROM_OPEN_VSWITCH = auto()

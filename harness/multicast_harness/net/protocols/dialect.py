@@ -81,8 +81,9 @@ class Dialect(Enum):
 
     @property
     def sources_of_a_query(self) -> int:
-        """The most sources that fit in one query on Ethernet (RFC 3376 section 4.1.8, RFC 3810 section
-        5.1.10).
+        """The maximum number of sources in one query on Ethernet.
+
+        See RFC 3376 section 4.1.8 and RFC 3810 section 5.1.10.
         """
         return 366 if self is Dialect.IGMP else 89
 
@@ -165,7 +166,10 @@ class Dialect(Enum):
                     router_alert=router_alert,
                 )
             case _:
-                msg = f"{self.name} is not spoken from {source} to {destination or 'a group of its own'}"
+                msg = (
+                    f"cannot build an {self.name} frame from {source} to "
+                    f"{destination or 'the default destination'}: wrong address family"
+                )
                 raise ValueError(msg)
 
     def representable_response_s(self, seconds: float, version: int) -> float:

@@ -129,13 +129,13 @@ class Election:
         return effects
 
     def rest(self, cause: Cause) -> list[Effect]:
-        """Withdraw and report no querier until ``wake`` is called. Other queriers are still remembered."""
+        """Withdraw and report no querier until the election is resumed. Other queriers stay remembered."""
         self._own = None
         self._rests = True
         return self._settle(cause)
 
     def wake(self, cause: Cause) -> list[Effect]:
-        """Resume after ``rest``, restoring the previous querier unless it has timed out."""
+        """Resume a suspended election, restoring the previous querier unless it has timed out."""
         self._rests = False
         return self._settle(cause)
 

@@ -89,7 +89,7 @@ class MembershipHost:
         Raises ValueError if ``group`` is not a multicast group of this address family.
         """
         if not group.is_multicast or not self._config.dialect.speaks(group):
-            msg = f"{group} is no group of {self._config.dialect.name}"
+            msg = f"{group} is not a valid multicast group for {self._config.dialect.name}"
             raise ValueError(msg)
         if never_reported(group):
             return []

@@ -79,10 +79,13 @@ class HostConfig:
 
     def __post_init__(self) -> None:
         if not 1 <= self.newest_version <= self.dialect.records_version:
-            msg = f"there is no version {self.version} of {self.dialect.name}"
+            msg = f"{self.dialect.name} has no version {self.version}"
             raise ValueError(msg)
         if self.robustness < 1 or self.extra_delay_s < 0 or not 0 <= self.hops <= 255:
-            raise ValueError("robustness is at least 1, a delay at least 0, a hop limit 0 to 255")
+            raise ValueError(
+                "robustness must be at least 1, the delay must not be negative, and the hop limit must be "
+                "from 0 to 255"
+            )
 
     def scaled(self, speed: float) -> HostConfig:
         """Return a copy with every time divided by ``speed``. Counts are unchanged."""

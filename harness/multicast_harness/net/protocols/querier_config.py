@@ -59,17 +59,22 @@ class QuerierConfig:
 
     def __post_init__(self) -> None:
         if self.query_interval_s <= 0 or self.max_response_s <= 0 or self.robustness < 1:
-            raise ValueError("query interval, max response time and robustness variable must be above 0")
+            raise ValueError(
+                "the query interval, max response time and robustness variable must be greater than 0"
+            )
         if self.start_delay_s < 0:
-            raise ValueError("a querier cannot start before its start: the delay is negative")
+            raise ValueError("the querier's start delay must not be negative")
         if not 1 <= self.version <= self.dialect.records_version:
             msg = f"{self.dialect.name} has no version {self.version}"
             raise ValueError(msg)
         if not self.dialect.speaks(self.address):
-            msg = f"{self.address} is no address to speak {self.dialect.name} from"
+            msg = f"{self.address} is not a valid source address for {self.dialect.name}"
             raise ValueError(msg)
         if IgnoredQuery.OFF_SUBNET in self.ignores and self.address == Dialect.IGMP.unspecified:
-            raise ValueError("without an address it is in no subnet, so it cannot ignore others: set address")
+            raise ValueError(
+                "a querier without an address has no subnet, so it cannot ignore off-subnet queries; set "
+                "its address"
+            )
         self.dialect.representable_response_s(self.max_response_s, self.version)
 
     @property

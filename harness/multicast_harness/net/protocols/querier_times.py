@@ -37,4 +37,4 @@ def adapted(before: QuerierConfig, after: QuerierConfig, fixed: Collection[str])
         for name, value in now.items()
         if name not in fixed and value != then[name] and getattr(after, name)
     }
-    return replace(after, **moved)  # type: ignore[arg-type]  # each value is of its field's type
+    return replace(after, **moved)  # type: ignore[arg-type]  # each value has its field's type

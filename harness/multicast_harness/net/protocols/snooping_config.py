@@ -286,9 +286,9 @@ class SnoopingConfig:
             self.topology_change_queries,
         )
         if min(intervals) < 0 or min(counts) < 0:
-            raise ValueError("an interval or a count of a switch is negative")
+            raise ValueError("a switch's intervals and counts must not be negative")
         if self.querier is not None and self.querier.dialect is not self.dialect:
-            raise ValueError("a switch's querier speaks another protocol than its snooping")
+            raise ValueError("a switch's querier must use the same protocol (IGMP or MLD) as its snooping")
 
     def scaled(self, speed: float) -> SnoopingConfig:
         """Return a copy with every time divided by ``speed``. Counts are unchanged."""

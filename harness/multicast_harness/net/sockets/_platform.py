@@ -22,7 +22,7 @@ def system_name() -> str:
 
 def require_linux(
     feature: str = "a lab",
-    remedy: str = "use a Linux host or virtual machine, or run mcast predict, which needs no lab",
+    remedy: str = "use a Linux host or virtual machine, or run mcast predict, which does not need a lab",
 ) -> None:
     """Raise HostError unless this process runs on Linux."""
     if not is_linux():
@@ -31,7 +31,10 @@ def require_linux(
 
 def require_linux_for_tool(tool: str) -> None:
     """Raise HostError unless a tool that uses the live network can run on this operating system."""
-    require_linux(tool, "run it on a Linux host in that network; mcast tools writes a file to copy there")
+    require_linux(
+        tool,
+        "run it on a Linux host in that network; use mcast tools to create a file that you can copy there",
+    )
 
 
 def cores() -> int:

@@ -39,7 +39,7 @@ from multicast_harness.net.sockets.loop import Alarm, Loop
 from multicast_harness.net.wire.membership import Address
 
 _FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
-_ANY = {4: "0.0.0.0", 6: "::"}  # noqa: S104  what a server without an address of its own is bound to
+_ANY = {4: "0.0.0.0", 6: "::"}  # noqa: S104  wildcard addresses for a server that has no local address set
 _LARGEST = 65536
 _READ_AT_ONCE = 64
 """Datagrams read per wakeup. The limit keeps a flood from starving the timers."""

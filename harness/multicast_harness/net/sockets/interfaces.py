@@ -56,7 +56,7 @@ def interfaces() -> tuple[Interface, ...]:
                     return tuple(found)
                 if kind == _ERROR:
                     number = -int(struct.unpack_from("=i", message)[0])
-                    raise OSError(number, "the kernel does not list the interfaces")
+                    raise OSError(number, "the kernel rejected the request to list network interfaces")
                 if kind == _RTM_NEWLINK:
                     found.append(_interface(message))
 

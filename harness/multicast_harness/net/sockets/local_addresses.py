@@ -53,7 +53,7 @@ def own_addresses() -> tuple[OwnAddress, ...]:
                     return tuple(found)
                 if kind == _NLMSG_ERROR:
                     number = -struct.unpack_from("=i", message)[0]
-                    raise OSError(number, "the kernel does not list its addresses")
+                    raise OSError(number, "the kernel rejected the request to list interface addresses")
                 if kind == _RTM_NEWADDR:
                     found += _address(message)
 

@@ -117,7 +117,7 @@ class Loop:
         the last observed state.
         """
         if not self.wait_until(condition, self.now() + limit_s):
-            msg = f"waited {limit_s:g} s for {what()}"
+            msg = f"timed out after {limit_s:g} s waiting for {what()}"
             raise LabError(msg)
 
     def wait_until(self, condition: Callable[[], bool], end_s: float) -> bool:

@@ -17,7 +17,7 @@ from multicast_harness.net.sockets.bpf import LARGEST_FRAME, Instruction, attach
 ETH_P_ALL = 0x0003
 SOL_PACKET = 263
 PACKET_IGNORE_OUTGOING = 23
-"""linux/if_packet.h, since 4.20"""
+"""Defined in linux/if_packet.h since Linux 4.20."""
 ANCILLARY_BYTES = 64
 """The ancillary buffer size needed for a frame's timestamp."""
 

@@ -32,9 +32,9 @@ def pack(message: Finding, size: int) -> bytes:
 def parse(data: bytes) -> Finding:
     """Parse a message. Raises Malformed if the data is not a discovery message."""
     if len(data) < MINIMUM_SIZE:
-        msg = f"a message has at least {MINIMUM_SIZE} bytes, here are {len(data)}"
+        msg = f"truncated discovery message: expected at least {MINIMUM_SIZE} bytes, got {len(data)}"
         raise Malformed(msg)
     magic, is_answer, number = _HEADER.unpack_from(data)
     if magic != _MAGIC:
-        raise Malformed("the datagram is no message of nodes that look for each other")
+        raise Malformed("the datagram is not a peer discovery message")
     return Finding(is_answer=bool(is_answer), number=number)

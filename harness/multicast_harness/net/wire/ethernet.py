@@ -61,14 +61,14 @@ def is_for(mac: bytes, frame: bytes) -> bool:
 def encode(frame: EthernetFrame) -> bytes:
     """Encode a frame without padding. Raises ValueError if a MAC address is not 6 bytes long."""
     if len(frame.destination) != MAC_LENGTH or len(frame.source) != MAC_LENGTH:
-        raise ValueError("a MAC address has 6 bytes")
+        raise ValueError("a MAC address must be 6 bytes long")
     return HEADER.pack(frame.destination, frame.source, frame.ethertype) + frame.payload
 
 
 def decode(data: bytes) -> EthernetFrame:
     """Parse a frame. Raises Malformed if the header is truncated."""
     if len(data) < HEADER.size:
-        msg = f"an Ethernet header has {HEADER.size} bytes, here are {len(data)}"
+        msg = f"truncated Ethernet header: expected {HEADER.size} bytes, got {len(data)}"
         raise Malformed(msg)
     destination, source, ethertype = HEADER.unpack_from(data)
     return EthernetFrame(

@@ -47,7 +47,7 @@ def text(frame: bytes) -> str:
     try:
         return before + _text(plain)
     except (Malformed, struct.error) as error:
-        return f"{before}damaged frame of {len(frame)} bytes: {error}"
+        return f"{before}malformed frame of {len(frame)} bytes: {error}"
 
 
 def _text(frame: bytes) -> str:

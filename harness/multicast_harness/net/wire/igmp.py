@@ -72,7 +72,7 @@ def encode(message: Message) -> bytes:
             kind = _TYPE_REPORT_V1 if message.version == 1 else _TYPE_REPORT_V2
             data = _BASE.pack(kind, 0, 0, message.group.packed)
         case Report():
-            msg = f"IGMP has reports of one group in versions 1 and 2, not {message.version}"
+            msg = f"a single-group IGMP report must be version 1 or 2, got version {message.version}"
             raise ValueError(msg)
         case RecordReport():
             head = _REPORT_V3.pack(_TYPE_REPORT_V3, 0, 0, 0, count_field(message.records))
@@ -92,10 +92,10 @@ def decode(data: bytes) -> Message:
     message of an unsupported type.
     """
     if len(data) < _BASE.size:
-        msg = f"an IGMP message has at least {_BASE.size} bytes, here are {len(data)}"
+        msg = f"truncated IGMP message: expected at least {_BASE.size} bytes, got {len(data)}"
         raise Malformed(msg)
     if checksum(data):
-        raise Malformed("the IGMP checksum is wrong")
+        raise Malformed("invalid IGMP checksum")
     kind, code, _, packed = _BASE.unpack_from(data)
     if kind == _TYPE_QUERY:
         return _decode_query(data, code, ipv4.address_of(packed))
@@ -106,7 +106,7 @@ def decode(data: bytes) -> Message:
         return Report(version=1 if kind == _TYPE_REPORT_V1 else 2, group=ipv4.address_of(packed))
     if kind == _TYPE_LEAVE:
         return Leave(group=ipv4.address_of(packed))
-    msg = f"IGMP type {kind:#04x} is not spoken here"
+    msg = f"unsupported IGMP message type {kind:#04x}"
     raise UnknownType(msg)
 
 
@@ -170,7 +170,7 @@ def parse_igmp_frame(frame: bytes) -> ControlFrame | None:
 def _ipv4(address: Address) -> IPv4Address:
     if isinstance(address, IPv4Address):
         return address
-    msg = f"IGMP speaks of IPv4, and {address} is none of its addresses"
+    msg = f"IGMP requires IPv4 addresses, got {address}"
     raise ValueError(msg)
 
 
@@ -191,14 +191,16 @@ def _destination(message: Message) -> IPv4Address:
 def _check_query(query: Query) -> None:
     """Raise ValueError if the version cannot express a query (RFC 1112 appendix I, RFC 2236 section 2)."""
     if query.version not in (1, 2, 3):
-        msg = f"there is no query of IGMP version {query.version}"
+        msg = f"unsupported IGMP query version {query.version}"
         raise ValueError(msg)
     if query.version == 1 and query.group is not None:
-        raise ValueError("a version 1 query names no group")
+        raise ValueError("an IGMPv1 query cannot specify a group")
     if query.version == 2 and query.max_response_s <= 0:
-        raise ValueError("a version 2 query with a max response time of 0 is a version 1 query")
+        raise ValueError(
+            "an IGMPv2 query cannot have a max response time of 0, which denotes an IGMPv1 query"
+        )
     if query.version != 3 and (query.sources or query.robustness or query.query_interval_s or query.suppress):
-        raise ValueError("sources, robustness, query interval and the S flag need version 3")
+        raise ValueError("sources, robustness, the query interval and the S flag require IGMPv3")
 
 
 def _encode_query(query: Query) -> bytes:
@@ -225,7 +227,7 @@ def _decode_query(data: bytes, code: int, group: IPv4Address) -> Query:
             return Query(version=1)
         return Query(version=2, group=named, max_response_s=code / 10)
     if len(data) < _BASE.size + _QUERY_V3_TAIL.size:
-        msg = f"no version of the query has {len(data)} bytes"
+        msg = f"invalid IGMP query length of {len(data)} bytes"
         raise Malformed(msg)
     flags, interval, count = _QUERY_V3_TAIL.unpack_from(data, _BASE.size)
     return Query(
@@ -248,7 +250,8 @@ def _response_code(seconds: float, version: int) -> int:
         return SHORT.encode(max(tenths, 1) if seconds > 0 else tenths)
     if tenths > _LONGEST_CODE_V2:
         msg = (
-            f"a version 2 query says at most {_LONGEST_CODE_V2 / 10} s of max response time, not {seconds} s"
+            f"the max response time of an IGMPv2 query must be at most {_LONGEST_CODE_V2 / 10} s, got "
+            f"{seconds} s"
         )
         raise ValueError(msg)
     return max(tenths, 1)

@@ -56,7 +56,7 @@ def encode(packet: Ipv4Packet) -> bytes:
     header_length = HEADER.size + len(options)
     length = header_length + len(packet.payload)
     if length > LONGEST:
-        msg = f"an IPv4 packet has at most {LONGEST} bytes, not {length}"
+        msg = f"an IPv4 packet must be at most {LONGEST} bytes long, got {length}"
         raise ValueError(msg)
     header = bytearray(
         HEADER.pack(
@@ -80,16 +80,18 @@ def encode(packet: Ipv4Packet) -> bytes:
 def decode(data: bytes) -> Ipv4Packet:
     """Parse a packet, ignoring padding after its total length. Raises Malformed if it is malformed."""
     if len(data) < HEADER.size:
-        msg = f"an IPv4 header has {HEADER.size} bytes, here are {len(data)}"
+        msg = f"truncated IPv4 header: expected {HEADER.size} bytes, got {len(data)}"
         raise Malformed(msg)
     first, tos, length, _, fragment, ttl, protocol, _, source, destination = HEADER.unpack_from(data)
     header_length = (first & 0x0F) * 4
     if first >> 4 != 4 or not HEADER.size <= header_length <= length <= len(data):
-        raise Malformed("the lengths in the IPv4 header do not fit the frame")
+        raise Malformed(
+            "the IPv4 header has an invalid version, or length fields that do not match the frame"
+        )
     if checksum(data[:header_length]):
-        raise Malformed("the checksum of the IPv4 header is wrong")
+        raise Malformed("invalid IPv4 header checksum")
     if fragment & _MORE_OR_OFFSET:
-        raise Malformed("a fragment of an IPv4 packet")
+        raise Malformed("fragmented IPv4 packets are not supported")
     return Ipv4Packet(
         source=address_of(source),
         destination=address_of(destination),
@@ -114,5 +116,5 @@ def _has_router_alert(options: bytes) -> bool:
         elif at + 1 < len(options) and options[at + 1] >= 2:
             at += options[at + 1]
         else:
-            raise Malformed("an IPv4 option without a length")
+            raise Malformed("an IPv4 option has a missing or invalid length")
     return False

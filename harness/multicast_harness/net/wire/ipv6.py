@@ -44,7 +44,7 @@ def encode(packet: Ipv6Packet) -> bytes:
     options = bytes([packet.protocol, 0]) + _ALERT_MLD + _PAD_2 if packet.router_alert else b""
     length = len(options) + len(packet.payload)
     if length > LONGEST_PAYLOAD:
-        msg = f"an IPv6 packet has at most {LONGEST_PAYLOAD} bytes of payload, not {length}"
+        msg = f"an IPv6 payload must be at most {LONGEST_PAYLOAD} bytes long, got {length}"
         raise ValueError(msg)
     header = HEADER.pack(
         6 << 28 | packet.traffic_class << 20,
@@ -60,11 +60,11 @@ def encode(packet: Ipv6Packet) -> bytes:
 def decode(data: bytes) -> Ipv6Packet:
     """Parse a packet, ignoring padding after its payload. Raises Malformed if it is malformed."""
     if len(data) < HEADER.size:
-        msg = f"an IPv6 header has {HEADER.size} bytes, here are {len(data)}"
+        msg = f"truncated IPv6 header: expected {HEADER.size} bytes, got {len(data)}"
         raise Malformed(msg)
     first, length, kind, hop_limit, source, destination = HEADER.unpack_from(data)
     if first >> 28 != 6 or HEADER.size + length > len(data):
-        raise Malformed("the version or the length in the IPv6 header does not fit the frame")
+        raise Malformed("the IPv6 header has an invalid version, or a payload length that exceeds the frame")
     rest = data[HEADER.size : HEADER.size + length]
     alert = False
     if kind == _HOP_BY_HOP:
@@ -86,7 +86,7 @@ def decode(data: bytes) -> Ipv6Packet:
 def _extension(data: bytes) -> tuple[int, bytes, bytes]:
     """Split an extension header into next header, contents and remaining data (RFC 8200 section 4.3)."""
     if len(data) < 8 or len(data) < (length := 8 * (data[1] + 1)):
-        raise Malformed("an extension header of IPv6 points past the end of the packet")
+        raise Malformed("an IPv6 extension header extends past the end of the packet")
     return data[0], data[2:length], data[length:]
 
 
@@ -98,7 +98,7 @@ def _has_router_alert(options: bytes) -> bool:
             at += 1
             continue
         if at + 1 >= len(options) or at + 2 + options[at + 1] > len(options):
-            raise Malformed("a hop-by-hop option of IPv6 points past the end of its header")
+            raise Malformed("an IPv6 hop-by-hop option extends past the end of its header")
         found = found or options[at : at + len(_ALERT_MLD)] == _ALERT_MLD
         at += 2 + options[at + 1]
     return found

@@ -7,7 +7,7 @@ machine to handle, not a failure of the harness.
 from __future__ import annotations
 
 
-class Malformed(ValueError):  # noqa: N818 - it names what arrived, as h11 and dns libraries do
+class Malformed(ValueError):  # noqa: N818  named after the kind of input, as in DNS and HTTP libraries
     """The data is invalid, for example truncated, or with a wrong checksum or an out-of-range length."""
 
 

@@ -72,7 +72,7 @@ def encode(message: Message, *, source: IPv6Address, destination: IPv6Address) -
         case Report(version=1):
             data = _BASE.pack(_TYPE_REPORT_V1, 0, 0, 0, 0, message.group.packed)
         case Report():
-            msg = f"MLD has reports of one group in version 1 only, not {message.version}"
+            msg = f"a single-group MLD report must be version 1, got version {message.version}"
             raise ValueError(msg)
         case RecordReport():
             head = _REPORT_V2.pack(_TYPE_REPORT_V2, 0, 0, 0, count_field(message.records))
@@ -92,19 +92,19 @@ def decode(data: bytes, *, source: IPv6Address, destination: IPv6Address) -> Mes
     message of an unsupported type.
     """
     if len(data) < _REPORT_V2.size:
-        msg = f"an MLD message has at least {_REPORT_V2.size} bytes, here are {len(data)}"
+        msg = f"truncated MLD message: expected at least {_REPORT_V2.size} bytes, got {len(data)}"
         raise Malformed(msg)
     if checksum(_pseudo_header(source, destination, data) + data):
-        raise Malformed("the ICMPv6 checksum is wrong")
+        raise Malformed("invalid ICMPv6 checksum")
     kind = data[0]
     if kind not in TYPES:
-        msg = f"ICMPv6 type {kind} is no MLD"
+        msg = f"ICMPv6 type {kind} is not an MLD message"
         raise UnknownType(msg)
     if kind == _TYPE_REPORT_V2:
         count = _REPORT_V2.unpack_from(data)[4]
         return RecordReport(records=decode_records(data, _REPORT_V2.size, count, IPv6Address))
     if len(data) < _BASE.size:
-        msg = f"an MLD message of type {kind} has at least {_BASE.size} bytes, here are {len(data)}"
+        msg = f"truncated MLD message of type {kind}: expected at least {_BASE.size} bytes, got {len(data)}"
         raise Malformed(msg)
     _, _, _, code, _, packed = _BASE.unpack_from(data)
     group = IPv6Address(packed)
@@ -180,7 +180,7 @@ def _pseudo_header(source: IPv6Address, destination: IPv6Address, data: bytes) -
 def _ipv6(address: Address) -> IPv6Address:
     if isinstance(address, IPv6Address):
         return address
-    msg = f"MLD speaks of IPv6, and {address} is none of its addresses"
+    msg = f"MLD requires IPv6 addresses, got {address}"
     raise ValueError(msg)
 
 
@@ -203,7 +203,7 @@ def _encode_query(query: Query) -> bytes:
     head = _BASE.pack(_TYPE_QUERY, 0, 0, code, 0, (query.group or _NO_GROUP).packed)
     if query.version == 1:
         if query.sources or query.robustness or query.query_interval_s or query.suppress:
-            raise ValueError("sources, robustness, query interval and the S flag need version 2 of MLD")
+            raise ValueError("sources, robustness, the query interval and the S flag require MLDv2")
         return head
     robustness = query.robustness if query.robustness <= 7 else 0  # RFC 9777 section 5.1.8
     flags = (0x08 if query.suppress else 0) | robustness
@@ -221,7 +221,7 @@ def _decode_query(data: bytes, code: int, group: IPv6Address) -> Query:
     if len(data) == _BASE.size:
         return Query(version=1, group=named, max_response_s=code / 1000)
     if len(data) < _BASE.size + _QUERY_V2_TAIL.size:
-        msg = f"no version of the query has {len(data)} bytes"
+        msg = f"invalid MLD query length of {len(data)} bytes"
         raise Malformed(msg)
     flags, interval, count = _QUERY_V2_TAIL.unpack_from(data, _BASE.size)
     return Query(
@@ -238,7 +238,7 @@ def _decode_query(data: bytes, code: int, group: IPv6Address) -> Query:
 def _response_code(seconds: float, version: int) -> int:
     """Encode a time in milliseconds, rounded up. A positive time never becomes 0."""
     if version not in (1, 2):
-        msg = f"there is no query of MLD version {version}"
+        msg = f"unsupported MLD query version {version}"
         raise ValueError(msg)
     milliseconds = whole_units(seconds, 1000)
     if seconds > 0:
@@ -247,6 +247,6 @@ def _response_code(seconds: float, version: int) -> int:
         return LONG.encode(milliseconds)
     if not 0 <= milliseconds <= _LONGEST_DELAY_V1:
         longest_s = _LONGEST_DELAY_V1 / 1000
-        msg = f"a version 1 query says at most {longest_s} s of max response delay, not {seconds} s"
+        msg = f"the max response delay of an MLDv1 query must be at most {longest_s} s, got {seconds} s"
         raise ValueError(msg)
     return milliseconds

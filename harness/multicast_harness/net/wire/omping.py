@@ -117,7 +117,7 @@ def pack(message: Message) -> bytes:
     number that is out of range.
     """
     if b"" in (message.client_id, message.session, message.server_info):
-        msg = "a client id, a session and a server info have at least one byte"
+        msg = "the client ID, session ID and server information must not be empty"
         raise ValueError(msg)
     values: list[tuple[Option, bytes | None]] = [
         (Option.VERSION, _packed(_U8, message.version)),
@@ -139,11 +139,11 @@ def pack(message: Message) -> bytes:
 def parse(data: bytes) -> Message:
     """Parse a message. Raises UnknownType for an unknown type and Malformed for truncated options."""
     if not data:
-        msg = "an empty datagram is no message"
+        msg = "an empty datagram is not a valid omping message"
         raise Malformed(msg)
     kind = _KINDS.get(data[0])
     if kind is None:
-        msg = f"type {data[0]} is none of I, S, Q and A"
+        msg = f"unknown omping message type {data[0]}: expected I, S, Q or A"
         raise UnknownType(msg)
     found = dict[int, bytes]()
     prefixes = list[Prefix]()
@@ -294,7 +294,7 @@ def read_query(data: bytes) -> Asked:
         return Asked(body[3], data[-SESSION_BYTES:], has_group=True, wants_time=False, plain=True)
     message = parse(data)
     if message.kind is not MessageType.QUERY or message.version != VERSION:
-        msg = "the message is no query of version 2"
+        msg = "the message is not a version 2 omping query"
         raise Malformed(msg)
     wants_time = Option.SERVER_TIME in message.requested
     has_group = message.group is not None
@@ -340,7 +340,7 @@ def read_answer(data: bytes) -> Answer:
         return Answer(client_id, sequence, seconds * 10**6 + microseconds, data[-1])
     message = parse(data)
     if message.kind is not MessageType.ANSWER or message.version != VERSION:
-        msg = "the message is no answer of version 2"
+        msg = "the message is not a version 2 omping answer"
         raise Malformed(msg)
     stamp = message.client_time
     sent_us = None if stamp is None else stamp.seconds * 10**6 + stamp.microseconds

@@ -55,14 +55,14 @@ def read(file: BinaryIO) -> Iterator[Captured]:
     record = struct.Struct(order + _RECORD)
     while head := file.read(record.size):
         if len(head) < record.size:
-            raise Malformed("the capture ends inside a record's header")
+            raise Malformed("the capture file is truncated in the middle of a record header")
         seconds, fraction, kept, _ = record.unpack(head)
         if kept > _SNAP_LENGTH:
-            msg = f"a record of {kept} bytes is longer than any frame"
+            msg = f"a capture record of {kept} bytes exceeds the maximum frame size"
             raise Malformed(msg)
         frame = file.read(kept)
         if len(frame) < kept:
-            raise Malformed("the capture ends inside a frame")
+            raise Malformed("the capture file is truncated in the middle of a frame")
         yield Captured(time_s=seconds + fraction / units, frame=frame)
 
 
@@ -70,13 +70,13 @@ def _read_head(file: BinaryIO) -> tuple[str, int]:
     """Read the file header, and return the byte order and the number of timestamp units per second."""
     head = file.read(struct.calcsize("<" + _FILE))
     if len(head) < struct.calcsize("<" + _FILE):
-        raise Malformed("the file is too short for a capture")
+        raise Malformed("the file is too short to be a pcap capture")
     for order in "<>":
         magic, *_, linktype = struct.unpack(order + _FILE, head)
         for units, known in _MAGIC.items():
             if magic == known:
                 if linktype != _LINKTYPE_ETHERNET:
-                    msg = f"link type {linktype} is not Ethernet"
+                    msg = f"unsupported link type {linktype}: only Ethernet captures can be read"
                     raise Malformed(msg)
                 return order, units
     raise Malformed("the file is not a pcap capture")

@@ -51,7 +51,10 @@ def hello_frame(hello: Hello, *, source_mac: bytes) -> bytes:
     """
     hold_time = _FOR_EVER if hello.hold_time_s == math.inf else math.ceil(hello.hold_time_s)
     if not 0 <= hold_time < _FOR_EVER and hello.hold_time_s != math.inf:
-        msg = f"a hello holds for 0 to {_FOR_EVER - 1} s or for ever, not for {hello.hold_time_s} s"
+        msg = (
+            f"the hold time of a PIM hello must be from 0 to {_FOR_EVER - 1} s or infinite, got "
+            f"{hello.hold_time_s} s"
+        )
         raise ValueError(msg)
     head = _HEADER.pack(_VERSION << 4 | _TYPE_HELLO, 0, 0)
     data = head + _OPTION.pack(_OPTION_HOLD_TIME, 2) + struct.pack("!H", hold_time)
@@ -96,12 +99,12 @@ def parse_hello(frame: bytes) -> Hello | None:
 
 def _decode(data: bytes, source: Address, *, before: bytes) -> Hello | None:
     if len(data) < _HEADER.size:
-        msg = f"a PIM message has at least {_HEADER.size} bytes, here are {len(data)}"
+        msg = f"truncated PIM message: expected at least {_HEADER.size} bytes, got {len(data)}"
         raise Malformed(msg)
     if data[0] != _VERSION << 4 | _TYPE_HELLO:
         return None
     if checksum(before + data):
-        raise Malformed("the PIM checksum is wrong")
+        raise Malformed("invalid PIM checksum")
     return Hello(source=source, hold_time_s=_hold_time_s(data))
 
 
@@ -110,14 +113,14 @@ def _hold_time_s(data: bytes) -> float:
     at, found = _HEADER.size, DEFAULT_HOLD_TIME_S
     while at < len(data):
         if at + _OPTION.size > len(data):
-            raise Malformed("an option of a PIM hello points past the end of the message")
+            raise Malformed("a PIM hello option extends past the end of the message")
         kind, length = _OPTION.unpack_from(data, at)
         value = data[at + _OPTION.size : at + _OPTION.size + length]
         if len(value) < length:
-            raise Malformed("an option of a PIM hello points past the end of the message")
+            raise Malformed("a PIM hello option extends past the end of the message")
         if kind == _OPTION_HOLD_TIME:
             if length != 2:
-                raise Malformed("the hold time of a PIM hello has 2 bytes")
+                raise Malformed("the hold time option of a PIM hello must be 2 bytes long")
             seconds = int.from_bytes(value, "big")
             found = math.inf if seconds == _FOR_EVER else float(seconds)
         at += _OPTION.size + length

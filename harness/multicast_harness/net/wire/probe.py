@@ -36,7 +36,7 @@ def pack_into(buffer: bytearray, stream: int, sender: int, sequence: int) -> Non
 def parse(data: bytes) -> Probe:
     """Parse a probe header. Raises Malformed if the data is not a probe."""
     if len(data) < MINIMUM_SIZE:
-        msg = f"a probe has at least {MINIMUM_SIZE} bytes, here are {len(data)}"
+        msg = f"truncated probe: expected at least {MINIMUM_SIZE} bytes, got {len(data)}"
         raise Malformed(msg)
     magic, stream, sender, sequence = HEADER.unpack_from(data)
     if magic != MAGIC:

@@ -20,7 +20,7 @@ _HEAD = struct.Struct("!BBH")
 def count_field(items: tuple[object, ...]) -> int:
     """Return the number of items. Raises ValueError if it does not fit in a 16-bit field."""
     if len(items) > 0xFFFF:
-        msg = f"a field of 16 bits cannot count {len(items)} items"
+        msg = f"cannot encode a count of {len(items)} in a 16-bit field"
         raise ValueError(msg)
     return len(items)
 
@@ -40,7 +40,7 @@ def decode_addresses(data: bytes, at: int, count: int, family: type[Address]) ->
     width = family(0).max_prefixlen // 8
     end = at + width * count
     if end > len(data):
-        raise Malformed("a list of sources points past the end of the message")
+        raise Malformed("a source list extends past the end of the message")
     return tuple(_address(data[start : start + width]) for start in range(at, end, width))
 
 
@@ -63,7 +63,7 @@ def decode_records(data: bytes, at: int, count: int, family: type[Address]) -> t
     records = []
     for _ in range(count):
         if at + _HEAD.size + width > len(data):
-            raise Malformed("a group record points past the end of the report")
+            raise Malformed("a group record extends past the end of the report")
         kind, auxiliary_words, sources = _HEAD.unpack_from(data, at)
         (group,) = decode_addresses(data, at + _HEAD.size, 1, family)
         found = decode_addresses(data, at + _HEAD.size + width, sources, family)
@@ -71,5 +71,5 @@ def decode_records(data: bytes, at: int, count: int, family: type[Address]) -> t
         if RecordType.IS_IN <= kind <= RecordType.BLOCK:
             records.append(GroupRecord(type=RecordType(kind), group=group, sources=found))
     if at > len(data):
-        raise Malformed("the auxiliary data of a group record points past the end of the report")
+        raise Malformed("the auxiliary data of a group record extends past the end of the report")
     return tuple(records)

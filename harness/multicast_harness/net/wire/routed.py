@@ -36,7 +36,7 @@ def passed_on(frame: bytes, mac: bytes) -> bytes:
     kind = _kind(frame)
     hops_at = _TTL_AT if kind == ETHERTYPE_IPV4 else _HOPS_AT
     if frame[hops_at] <= 1:
-        msg = f"a TTL of {frame[hops_at]} ends here"
+        msg = f"a packet with a TTL of {frame[hops_at]} cannot be forwarded"
         raise ValueError(msg)
     changed = bytearray(frame)
     changed[MAC_LENGTH : 2 * MAC_LENGTH] = mac
@@ -50,5 +50,5 @@ def passed_on(frame: bytes, mac: bytes) -> bytes:
 def _kind(frame: bytes) -> int:
     kind = int.from_bytes(frame[2 * MAC_LENGTH : HEADER.size], "big")
     if len(frame) < _SHORTEST.get(kind, len(frame) + 1):
-        raise Malformed("no whole header of IP")
+        raise Malformed("the frame does not contain a complete IP header")
     return kind

@@ -174,7 +174,7 @@ def echo(data: bytes) -> Echo:
         elif kind == Option.SERVER_VERSION and value and version is None:
             version = _text(value)
     if pid is None or sequence is None or stamp_us is None:
-        msg = "a reply without its client's pid, sequence or timestamp"
+        msg = "the reply lacks the client's pid, sequence number or timestamp"
         raise Malformed(msg)
     return Echo(pid=pid, sequence=sequence, stamp_us=stamp_us, server_version=version)
 

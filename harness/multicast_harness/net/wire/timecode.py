@@ -33,7 +33,10 @@ class TimeCode:
     def encode(self, units: int) -> int:
         """Encode ``units``, rounding up to a representable value. Raises ValueError if out of range."""
         if not 0 <= units <= self.longest:
-            msg = f"a code of {self.mantissa_bits + 4} bits holds 0 to {self.longest} units, not {units}"
+            msg = (
+                f"a time code of {self.mantissa_bits + 4} bits can represent 0 to {self.longest} units, got "
+                f"{units}"
+            )
             raise ValueError(msg)
         if units < self.floating_from:
             return units

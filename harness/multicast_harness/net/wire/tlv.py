@@ -31,12 +31,12 @@ def parse(data: bytes, start: int = 1) -> Iterator[Option]:
     at, end = start, len(data)
     while at < end:
         if at + _HEAD.size > end:
-            msg = f"an option is cut off after {end - at} bytes of its head"
+            msg = f"truncated option header: only {end - at} bytes remain"
             raise Malformed(msg)
         kind, length = _HEAD.unpack_from(data, at)
         at += _HEAD.size
         if at + length > end:
-            msg = f"option {kind} has {length} bytes, and {end - at} are left"
+            msg = f"truncated option {kind}: expected {length} bytes, got {end - at}"
             raise Malformed(msg)
         yield kind, data[at : at + length]
         at += length

@@ -266,7 +266,7 @@ def _token(reader: _Reader, sender: int) -> Token:
     sequence, rotation, lowest, held_back_by, representative, ring, *flow = reader.take(f"IIII{_RING}IIii")
     backlog, sent, recovering, count = flow
     if not 0 <= count <= MOST_RETRANSMITS:
-        raise Malformed(f"a token that asks for {count} messages again")
+        raise Malformed(f"a Totem token has an invalid retransmit list length of {count}")
     wanted = [reader.take(f"{_RING}I") for _ in range(count)]
     return Token(
         sender=sender,
@@ -286,7 +286,7 @@ def _commit_token(reader: _Reader, sender: int) -> CommitToken:
     rotation, representative, ring, _, visited, count = reader.take(f"I{_RING}III")
     nodes = reader.nodes(count)
     if not nodes or visited > count:
-        raise Malformed(f"a commit token that {visited} of {count} nodes have had")
+        raise Malformed(f"invalid Totem commit token: it claims to have visited {visited} of {count} nodes")
     states = []
     for _ in nodes:
         old, old_ring, received, delivered, complete = reader.take(f"{_RING}III")
@@ -322,17 +322,17 @@ class _Reader:
             self._order = ">"
         magic, version, kind, encapsulated, sender, _ = self.take(_HEADER)
         if magic != MAGIC or version != VERSION:
-            raise UnknownType(f"no totem message of version {VERSION}: it may be encrypted")
+            raise UnknownType(f"not a version {VERSION} Totem message; it may be encrypted")
         try:
             return MessageType(kind), encapsulated, sender
         except ValueError:
-            raise UnknownType(f"no totem message has type {kind}") from None
+            raise UnknownType(f"unknown Totem message type {kind}") from None
 
     def take(self, layout: str) -> tuple[int, ...]:
         """Read the next fields. Raises Malformed if the message is too short."""
         size = struct.calcsize(f"={layout}")
         if self._at + size > len(self._data):
-            raise Malformed(f"a totem message of {len(self._data)} bytes ends too early")
+            raise Malformed(f"truncated Totem message of {len(self._data)} bytes")
         found = struct.unpack_from(self._order + layout, self._data, self._at)
         self._at += size
         return found
@@ -340,7 +340,9 @@ class _Reader:
     def nodes(self, count: int) -> tuple[int, ...]:
         """Read ``count`` node IDs."""
         if count > MOST_NODES:
-            raise Malformed(f"a totem message with {count} nodes: a cluster has {MOST_NODES} at most")
+            raise Malformed(
+                f"a Totem message lists {count} nodes, but a cluster can have at most {MOST_NODES}"
+            )
         return self.take(f"{count}I")
 
     def rest(self) -> bytes:

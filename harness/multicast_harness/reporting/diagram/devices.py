@@ -139,7 +139,7 @@ def _trunks(plan: Plan, owners: dict[str, str]) -> Iterator[Cable]:
         if all(one == other for one, other in pairs):
             carried = _vlans(one for one, _ in pairs)
         else:
-            carried = f"joins {links[0].a[0]} and {links[0].b[0]}"
+            carried = f"connects {links[0].a[0]} and {links[0].b[0]}"
         yield Cable(
             a=a[0],
             b=b[0],
@@ -155,7 +155,7 @@ def _state(links: list[PlanLink]) -> str:
     if any(link.carries for link in links):
         return ""
     if any(link.up for link in links):
-        return "stands by"
+        return "standby"
     return "blocked" if any(link.blocked for link in links) else "down"
 
 
@@ -200,7 +200,7 @@ def _gathered(network: Network) -> Network:
         devices.append(
             replace(
                 first,
-                lines=(f"{first.name} to {last.name}", f"{len(members)} alike", *first.lines[2:]),
+                lines=(f"{first.name} to {last.name}", f"{len(members)} similar", *first.lines[2:]),
                 names=tuple(name for member in members for name in member.names),
             )
         )
@@ -219,7 +219,7 @@ def _gathered(network: Network) -> Network:
             else Cable(
                 a=a,
                 b=b,
-                ports=(f"{len(own)} cables", ""),
+                ports=(f"{len(own)} links", ""),
                 notes=(),
                 ends=tuple(e for one in own for e in one.ends),
                 up=own[0].up,

@@ -163,9 +163,7 @@ class _Part:
         return [self._ways[number].cable.label(pair[0]) for number in self._beside.get(pair, ())]
 
     def _rungs(self, pair: tuple[str, str]) -> list[float]:
-        """Return the vertical offset of each link between two neighbours, leaving room for its
-        label above.
-        """
+        """Return the vertical offset of each link between two neighbours, with space for its label."""
         heights = [_RUNG]
         for label in self._labels(pair)[1:]:
             heights.append(heights[-1] + LINE_HEIGHT * (label.count("\n") + 1) + 4)

@@ -58,7 +58,7 @@ class Rows:
 
 def rows_of(network: Network) -> Iterator[Rows]:
     """Yield the connected parts of the network, in the order of their first devices."""
-    import networkx  # noqa: PLC0415  a quarter of a second, and only pictures need it
+    import networkx  # noqa: PLC0415  takes 0.25 s to import, and only diagrams need it
 
     graph = networkx.Graph()
     graph.add_nodes_from(device.name for device in network.devices)
@@ -92,7 +92,7 @@ class _Arranging:
         self._group(hanging)
 
     def _level(self, joining: list[Device], graph: networkx.Graph[str], with_nodes: set[str]) -> None:
-        import networkx  # noqa: PLC0415  as above
+        import networkx  # noqa: PLC0415  slow to import
 
         core = graph.subgraph(one.name for one in joining)
         order = {one.name: place for place, one in enumerate(joining)}
@@ -174,10 +174,8 @@ def _mean(values: Iterable[float]) -> float:
 
 
 def _top(part: networkx.Graph[str], order: dict[str, int], with_nodes: set[str]) -> list[str]:
-    """Return the top row for connected switches: a short chain, or else the centre with
-    neighbours adjacent.
-    """
-    import networkx  # noqa: PLC0415  as above
+    """Return the switches of the top row: a whole short chain, or else the centre of the graph."""
+    import networkx  # noqa: PLC0415  slow to import
 
     names = sorted(part, key=order.__getitem__)
     ends = [name for name in names if part.degree[name] == 1]

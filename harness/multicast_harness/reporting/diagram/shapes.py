@@ -25,9 +25,7 @@ _CORNER = 8.0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Arrival:
-    """A link end that enters from above: the index of its route, whether it is the lower end, and
-    its label.
-    """
+    """A link end that enters an item from above. ``way`` is the index of the link's route."""
 
     way: int
     is_lower: bool

@@ -12,7 +12,7 @@ _GENERIC_REASONS = {
     AssumptionKind.NOT_MODELLED: "a setting is not modelled",
     AssumptionKind.STAND_IN: "a simpler mechanism replaces the real one",
     AssumptionKind.GUESS: "a value that the input does not specify was guessed",
-    AssumptionKind.VENDOR_DEFAULT: "a default of a switch has not been verified",
+    AssumptionKind.VENDOR_DEFAULT: "a switch's factory default has not been verified",
     AssumptionKind.NOT_PARSED: "part of the input was not understood",
 }
 
@@ -32,7 +32,7 @@ def anonymized(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
 
 
 def for_customer(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
-    """Return the assumptions without folders, and without locations in files that a customer lacks."""
+    """Return the assumptions without directory names or references to files that the customer lacks."""
 
     def shown(assumption: Assumption) -> Assumption:
         if assumption.kind is AssumptionKind.VENDOR_DEFAULT:

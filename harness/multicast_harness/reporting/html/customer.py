@@ -34,9 +34,9 @@ class Change:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Device:
-    """The changes to one device, or to several identical ones.
+    """The changes to one device, or to several identical devices.
 
-    ``by_hand`` lists those without known commands.
+    ``by_hand`` lists the changes for which no commands are known.
     """
 
     name: str
@@ -69,7 +69,7 @@ def customer_page(story: Story, picture: Picture, advice: Advice | None) -> str:
         styles=("customer.css",),
         drawn_styles=(STYLE,),
         story=story,
-        drawn=Markup(svg(picture)),  # noqa: S704  it escapes its texts itself
+        drawn=Markup(svg(picture)),  # noqa: S704  svg() escapes all text
         advice=advice,
         sentence=_sentence,
     )

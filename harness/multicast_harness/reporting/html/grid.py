@@ -195,16 +195,16 @@ def _reason(outcome: Outcome, wrong: Sequence[Verdict]) -> str:
         return str(outcome.error).strip().partition("\n")[0]
     if wrong:
         first = next((one for one in wrong if one.status is Status.FAILED), wrong[0])
-        return first.cause or first.machine or f"expected {first.expected}, but {first.got}"
+        return first.cause or first.machine or f"expected {first.expected}, got {first.got}"
     if outcome.exit_code is ExitCode.UNVERIFIED:
-        return f"the run passed but rests on {counted(outcome.assumptions)}"
+        return f"the run passed but depends on {counted(outcome.assumptions)}"
     if outcome.other is not None and outcome.other.error is not None:
-        return f"not compared with {outcome.other.backend}: {_reason(outcome.other, ())}"
+        return f"could not be compared with {outcome.other.backend}: {_reason(outcome.other, ())}"
     if outcome.comparison is not None:
-        from multicast_harness.reporting.text import comparison  # noqa: PLC0415  most runs are compared with nothing
+        from multicast_harness.reporting.text import comparison  # noqa: PLC0415  most runs have no comparison
 
         return comparison.phrase(outcome.comparison)
-    return next(iter(outcome.remarks), "it was interrupted")
+    return next(iter(outcome.remarks), "the run was interrupted")
 
 
 def _finding(verdict: Verdict) -> Finding:
@@ -222,7 +222,7 @@ def _evidence(verdict: Verdict) -> Iterator[str]:
         yield from grid.lines(verdict.matrix, lambda sign: sign)
     if (first := verdict.first_wrong) is not None:
         where = f"{first.sender} -> {first.receiver} at {moment(first.at_s)}"
-        yield f"first wrong datagram: {where}, {first.what}"
+        yield f"first unexpected result: {where}, {first.what}"
     if verdict.explanation is not None:
         yield from hop_lines(verdict.explanation)
     elif verdict.machine:

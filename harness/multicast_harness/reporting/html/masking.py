@@ -37,8 +37,9 @@ _KEPT6 = tuple(map(IPv6Network, ("::/127", "ff02::/112", "ff02::1:ff00:0/128", "
 _HOSTS = IPv4Network("198.18.0.0/15")
 """The range reserved for network benchmarks (RFC 2544)."""
 _GROUPS = IPv4Network("233.252.0.0/14")
-"""Its first 256 addresses are reserved for documentation (RFC 6676), as are the next two ranges (RFC 3849,
-RFC 6676).
+"""The first 256 addresses of this range are reserved for documentation (RFC 6676).
+
+So are the two IPv6 ranges below (RFC 3849, RFC 6676).
 """
 _HOSTS6 = int(IPv6Address("2001:db8::"))
 _GROUPS6 = int(IPv6Address("ff0e::db8:0:0"))
@@ -72,9 +73,9 @@ _FIREWALL_NAME = re.compile(
     re.MULTILINE,
 )
 _PRODUCT_FIELDS = frozenset({"role", "backend", "state"})
-"""Fields with values such as "fix" and "passed", which stay even if the user has named something alike."""
+"""Fields with fixed values such as "fix" and "passed", which are kept even if a user-defined name matches."""
 _LABELS = frozenset({"network", "scenario", "variant", "text"})
-"""Roles of texts that a report shows by themselves or as ``scenario::variant``, and not inside sentences."""
+"""Kinds of name that a report shows alone or as ``scenario::variant``, but never inside a sentence."""
 _VERSION = re.compile(r"[0-9.]*")
 
 
@@ -137,7 +138,7 @@ class Mask:
 
         Raises TypeError for a type that the mask cannot inspect.
         """
-        return self._data(held)  # type: ignore[no-any-return]  # it keeps the type of everything
+        return self._data(held)  # type: ignore[no-any-return]  # _data preserves the type
 
     def _data(self, held: Any) -> Any:  # noqa: PLR0911  one case for each type
         match held:
@@ -174,7 +175,7 @@ class Mask:
                 kind, colon, kernel = value.partition(":")
                 yield name, self._allowed(kind) + colon + self.text(kernel)
             elif name == "profile" and isinstance(value, str) and not is_file(value):
-                yield name, self._allowed(value)  # A shipped profile keeps its name.
+                yield name, self._allowed(value)  # A built-in profile keeps its name.
             else:
                 yield name, self._data(value)
 
@@ -214,7 +215,7 @@ class Mask:
     def _address(self, text: str) -> str:
         try:
             address = ip_address(text)
-        except ValueError:  # It may be an address with a typing error.
+        except ValueError:  # It may be a mistyped address.
             return self._hidden(text)
         if any(address in network for network in (_KEPT if address.version == 4 else _KEPT6)):
             return text

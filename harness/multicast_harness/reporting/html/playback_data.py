@@ -87,4 +87,4 @@ def _cells(
 def _words(event: Event) -> str:
     if event.count == 1 or event.last_s is None:
         return event.text
-    return f"{event.text} ({event.count} times until {moment(event.last_s)})"
+    return f"{event.text} ({event.count} times, last at {moment(event.last_s)})"

@@ -41,7 +41,7 @@ def _run(story: Story, picture: Picture) -> dict[str, object]:
     return {
         "story": story,
         "picture": picture,
-        "drawn": Markup(svg(picture)),  # noqa: S704  it escapes its texts itself
+        "drawn": Markup(svg(picture)),  # noqa: S704  svg() escapes all text
         "timeline": timeline,
         "kinds": [kind.value for kind in EventKind if kind in kinds],
         "hops": told(wrong) if wrong else (),

@@ -39,12 +39,12 @@ class Run:
 
 
 def of_outcomes(outcomes: Iterable[Outcome]) -> str:
-    """Return the page of runs that have just ended."""
+    """Return the HTML report for runs that have just finished."""
     return report([Run(result=result_of(one), folder=one.folder) for one in outcomes])
 
 
 def report(runs: Sequence[Run], mask: Mask | None = None) -> str:
-    """Return the page of these runs as HTML. A ``mask`` that has learned their plans anonymises them."""
+    """Return the HTML report for these runs. If given, ``mask`` must have learned their plans."""
     told = _with_pages(runs, mask)
     if told is not None:
         (story, picture), before = told
@@ -112,7 +112,7 @@ def _read(folder: Path | None) -> Finished | None:
 
 def _told(run: Finished, notes: tuple[str, ...], mask: Mask | None) -> Told:
     outcome = run.outcome
-    error = str(outcome.error) if outcome.error else "it was interrupted" if outcome.interrupted else ""
+    error = str(outcome.error) if outcome.error else "the run was interrupted" if outcome.interrupted else ""
     story = tell(outcome.plan, run.records, outcome.verdicts, remarks=notes, error=error)
     if mask is None:
         return story, lay_out(outcome.plan)

@@ -11,7 +11,7 @@ from multicast_harness.errors import HostError
 __all__ = ["PAGE", "Kind", "check", "write"]
 
 PAGE = Kind(
-    name="report of mcast", mark='<meta name="generator" content="multicast-harness">', starts=(b"<",)
+    name="report written by mcast", mark='<meta name="generator" content="multicast-harness">', starts=(b"<",)
 )
 
 

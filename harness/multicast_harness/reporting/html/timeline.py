@@ -33,7 +33,7 @@ class Band:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Mark:
-    """An event on a track. ``number`` is the event's index in the story."""
+    """An event on a track. ``number`` is its index in the run's list of events."""
 
     number: int
     name: str
@@ -66,7 +66,7 @@ class Timeline:
 
 
 def timeline_of(story: Story, picture: Picture) -> Timeline:
-    """Lay out the timeline of a story. ``picture`` determines which devices are VLANs of one switch."""
+    """Lay out the timeline of a run. ``picture`` determines which devices are VLANs of one switch."""
     drawn = _Drawn(story, picture)
     tracks = [drawn.track(lane) for lane in story.lanes]
     if any(not event.lane for event in story.events):

@@ -1,4 +1,4 @@
-"""Build a story from a plan and its records. This module uses no I/O, clock or randomness."""
+"""Build a run's timeline from its plan and records. This module uses no I/O, clock or randomness."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from multicast_harness.analysis.observations.model import ClusterFormed, Cluster
 from multicast_harness.analysis.observations.phrases import count, moment, names
 from multicast_harness.analysis.verdicts.judge import overall
 from multicast_harness.analysis.verdicts.model import Status, Verdict, _assumptions_of
+from multicast_harness.net.protocols.totem.effects import Why
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.timeline.condensing import in_a_row, most_telling
 from multicast_harness.reporting.timeline.device_events import DevicesLog
@@ -22,7 +23,18 @@ from multicast_harness.reporting.timeline.summary import Loss, answer, loss_of
 from multicast_harness.reporting.timeline.transitions import event_of, turns_of
 
 MOST_EVENTS = 3000
-"""Beyond this number, which is more than anyone reads, the least informative events are omitted."""
+"""The maximum number of events in a timeline. Beyond this, the least informative events are omitted."""
+_RING_LOSS_REASONS = {
+    Why.STARTED.value: "the node has just started",
+    Why.CONSENSUS_EXPIRED.value: "the consensus timeout expired",
+    Why.TOKEN_LOST.value: "the token was lost",
+    Why.TOKEN_LOST_WHILE_FORMING.value: "the token was lost while a new ring was forming",
+    Why.FAILED_TO_RECEIVE.value: "it failed to receive messages that other nodes received",
+    Why.FOREIGN_MESSAGE.value: "it received a message from another ring",
+    Why.MERGE.value: "it detected another ring to merge with",
+    Why.JOIN.value: "it received a join message from another node",
+}
+"""Display text for the reasons that are stored in run.jsonl."""
 
 
 def tell(
@@ -33,14 +45,14 @@ def tell(
     remarks: tuple[str, ...] = (),
     error: str = "",
 ) -> Story:
-    """Build the story of a run. ``error`` is the reason why an aborted run has no verdicts."""
+    """Build the timeline of a run. ``error`` is the reason why an aborted run has no verdicts."""
     return tell_history(History(records, plan), verdicts, remarks=remarks, error=error)
 
 
 def tell_history(
     history: History, verdicts: Sequence[Verdict], *, remarks: tuple[str, ...] = (), error: str = ""
 ) -> Story:
-    """Like ``tell``, but for records that are already indexed."""
+    """Build the timeline of a run from records that are already indexed."""
     plan, started = history.plan, history.started
     lanes = lane_names(plan)
     log = DevicesLog(Scene(history), lanes)
@@ -88,7 +100,7 @@ def _incomplete(history: History) -> str:
 
 
 def _first_wrong(history: History, verdicts: Sequence[Verdict], loss: Loss | None) -> Explanation | None:
-    """Explain the first wrong datagram of a failed expectation, or else a datagram of the first loss."""
+    """Explain the first datagram that violates an expectation, or else a datagram from the first loss."""
     failed = [one.explanation for one in verdicts if one.status is not Status.PASSED and one.explanation]
     if failed:
         return min(failed, key=lambda one: one.at_s)
@@ -122,9 +134,9 @@ def _clusters(history: History, lanes: dict[str, str]) -> Iterator[Event]:
 
 def _ring(record: ClusterFormed | ClusterLost) -> str:
     if isinstance(record, ClusterLost):
-        return f"has lost its ring: {record.why}"
+        return f"lost its ring: {_RING_LOSS_REASONS.get(record.why, record.why)}"
     others = tuple(one for one in record.members if one != record.host)
-    return f"is in a ring with {names(others)}" if others else "is alone in its ring"
+    return f"formed a ring with {names(others)}" if others else "formed a single-node ring"
 
 
 def _machine(history: History, lanes: dict[str, str]) -> Iterator[Event]:
@@ -136,5 +148,5 @@ def _machine(history: History, lanes: dict[str, str]) -> Iterator[Event]:
 
 def _impaired(record: Impaired) -> str:
     if record.count:
-        return f"this machine dropped {count(record.count, 'frame')} ({record.what})"
-    return f"this machine was {moment(record.late_s)} late (scenario time)"
+        return f"this host dropped {count(record.count, 'frame')} ({record.what})"
+    return f"this host fell {moment(record.late_s)} behind schedule (in scenario time)"

@@ -86,7 +86,7 @@ class DevicesLog:
             case "query":
                 return f"query from {who}"
             case "group query":
-                return f"{who} asks who still wants {group}"
+                return f"group-specific query for {group} from {who}"
             case "leave":
                 return f"{who} leaves {group}"
             case _:

@@ -1,8 +1,7 @@
 """The data model for displaying a run: lanes of events, switch state over time, and reception.
 
-A story is built by ``builder`` from a plan and its records, whichever backend and version produced them.
-Times are scenario seconds from the start. Texts are complete phrases in plain English, and names are those of
-the scenario, as strings.
+``builder`` creates it from a plan and its records, whichever backend and version produced them. Times are in
+scenario seconds from the start. Texts are complete phrases, and names are the strings used in the scenario.
 """
 
 from __future__ import annotations
@@ -119,7 +118,8 @@ class Pair:
 class Story:
     """A run prepared for display.
 
-    ``answer`` summarises the result in one sentence. ``wrong`` explains the first wrong datagram.
+    ``answer`` summarises the result in one sentence. ``wrong`` explains the first datagram that was
+    unexpectedly lost or delivered.
     """
 
     title: str

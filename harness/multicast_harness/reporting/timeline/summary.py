@@ -49,7 +49,7 @@ def answer(
         return loss.text if wrong is None else f"{loss.text}: {reason(wrong, known)}"
     if failed is not None:
         return f"{failed.got}: {failed.cause}" if failed.cause else failed.got
-    return "all members heard everything" if loss is None else loss.text
+    return "all members received every datagram" if loss is None else loss.text
 
 
 def reason(found: Explanation, known: Iterable[Known]) -> str:
@@ -64,8 +64,8 @@ def reason(found: Explanation, known: Iterable[Known]) -> str:
         return _FATE.sub("", found.summary)
     later_s = found.at_s + _ONE_AFTER_THE_OTHER_S
     others = any(one.from_s <= found.at_s and later_s < one.until_s for one in own)
-    whom = f"the member at {stop.port}" if others else "its members"
-    return f"{stop.device} forgot {whom}, since {stop.because[-1]}"
+    whom = f"member port {stop.port}" if others else "all member ports"
+    return f"{stop.device} removed {whom} from the group; {stop.because[-1]}"
 
 
 def _stopped(pairs: Sequence[Pair], worse: Sequence[Turn]) -> Loss | None:
@@ -74,9 +74,9 @@ def _stopped(pairs: Sequence[Pair], worse: Sequence[Turn]) -> Loss | None:
     first = min(worse, key=lambda turn: (turn.reception is not Reception.NOTHING, turn.at_s))
     alike = [turn for turn in worse if (turn.stream, turn.reception) == (first.stream, first.reception)]
     who = range_of({turn.receiver for turn in alike})
-    what = "stopped hearing" if first.reception is Reception.NOTHING else "lost some of"
+    what = "stopped receiving" if first.reception is Reception.NOTHING else "lost part of"
     at_s = moment(first.at_s).replace(".0 s", " s")
-    when = f"at {at_s}" if alike[-1].at_s - first.at_s <= _AT_ONCE_S else f"from {at_s} on"
+    when = f"at {at_s}" if alike[-1].at_s - first.at_s <= _AT_ONCE_S else f"from {at_s} onwards"
     pair, span = next(
         (pair, span)
         for pair in pairs
@@ -97,7 +97,7 @@ def _never(pairs: Sequence[Pair]) -> Loss | None:
     who = range_of({pair.receiver for pair in alike})
     later = min(pair.spans[0].until_s for pair in alike)
     nothing = all(pair.spans[0].reception is Reception.NOTHING for pair in alike)
-    text = f"{who} {'did not hear' if nothing else 'lost some of'} {first.stream}"
+    text = f"{who} {'did not receive' if nothing else 'lost part of'} {first.stream}"
     if nothing and all(len(pair.spans) > 1 for pair in alike):
         text += f" before {moment(later).replace('.0 s', ' s')}"
     return Loss(text=text, pair=first, span=first.spans[0])

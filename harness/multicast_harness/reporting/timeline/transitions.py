@@ -74,10 +74,10 @@ def event_of(turn: Turn, lanes: dict[str, str]) -> Event:
     of = "" if turn.of_all else f" from {names(turn.senders, 4)}"
     match turn.reception:
         case Reception.NOTHING:
-            text = f"no longer hears {turn.stream}{of}"
+            text = f"no longer receives {turn.stream}{of}"
         case Reception.ALL:
-            text = f"hears {turn.stream}{of} again"
+            text = f"receives {turn.stream}{of} again"
         case _:
-            text = f"hears only some of {turn.stream}{of}"
+            text = f"receives only part of {turn.stream}{of}"
     kind = EventKind.LOST if turn.worse else EventKind.HEARD
     return Event(at_s=turn.at_s, lane=lanes.get(turn.receiver, turn.receiver), kind=kind, text=text)

@@ -1,7 +1,7 @@
 """Sources for a watched run: a run folder that is still being written, or a lab started for the purpose.
 
-Each source provides the run's story so far. The story is rebuilt as records arrive, at a rate that leaves
-enough CPU time for the lab.
+Each source provides the run's timeline so far. The timeline is rebuilt as records arrive, at a rate that
+leaves enough CPU time for the lab.
 """
 
 from __future__ import annotations
@@ -29,8 +29,8 @@ _MOST_OF_A_PROCESSOR = 0.1
 class Feed(Protocol):
     """A run that is being watched.
 
-    The story is complete up to ``known_s``, and ``doing`` names the current phase. ``attempt`` counts from 1
-    and increases when a run that host load invalidated is retried.
+    The timeline is complete up to ``known_s``, and ``doing`` names the current phase. ``attempt`` counts from
+    1 and increases when a run that host load invalidated is retried.
     """
 
     @property
@@ -112,12 +112,12 @@ class OwnRun:
 
     @property
     def story(self) -> Story:
-        """The story so far."""
+        """The timeline so far."""
         return self._empty if self._growing is None else self._growing.story
 
     @property
     def known_s(self) -> float:
-        """The scenario time up to which the story is complete."""
+        """The scenario time up to which the timeline is complete."""
         return 0.0 if self._growing is None else self._growing.known_s
 
     def goes_on(self) -> bool:

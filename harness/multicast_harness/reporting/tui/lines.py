@@ -19,13 +19,13 @@ def printable(text: str) -> str:
 
 def line(event: Event) -> str:
     """Return an event as a line: ``260.0 s  sw1: p2 (to n2) is no longer a member of 239.192.3.20``."""
-    often = "" if event.last_s is None else f" ({event.count} times until {moment(event.last_s)})"
+    often = "" if event.last_s is None else f" ({event.count} times, last at {moment(event.last_s)})"
     where = f"{event.lane}: " if event.lane else ""
     return printable(f"{moment(event.at_s):>9}  {where}{event.text}{often}")
 
 
 class Lines:
-    """Yields each event once while the story of a run grows."""
+    """Yields each event once while the timeline of a run grows."""
 
     def __init__(self) -> None:
         self._told: set[tuple[float, str, EventKind, str]] = set()

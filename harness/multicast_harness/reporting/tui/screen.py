@@ -28,7 +28,7 @@ _COLOURS = {
     EventKind.STEP: "bold",
     EventKind.MACHINE: "magenta",
 }
-_KEYS = "space: pause   left, right: 10 s   p, n: previous, next change   + -: speed   q: quit"
+_KEYS = "space: pause   left/right: seek 10 s   p/n: previous/next change   +/-: speed   q: quit"
 _KEYS_LIVE = "space: pause   q: quit"
 _FEWEST_EVENTS = 5
 _FRAME = 2
@@ -36,7 +36,7 @@ _FRAME = 2
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Frame:
-    """The screen for a story at one point in time. ``pace`` is the playback speed, or 0 if paused."""
+    """The screen for a run at one point in time. ``pace`` is the playback speed, or 0 if paused."""
 
     story: Story
     ports: Ports
@@ -61,7 +61,7 @@ class Frame:
 
     def _heading(self) -> RenderableType:
         story = self.story
-        how = "paused" if not self.pace else "live" if self.live else f"{self.pace:g} times as fast"
+        how = "paused" if not self.pace else "live" if self.live else f"{self.pace:g}x speed"
         state = self.doing or how
         where = f"{moment(self.at_s)} of {moment(story.duration_s)}"
         title = _text(f"{story.title} :: {story.variant}", "bold")
@@ -79,7 +79,7 @@ class Frame:
                 _text(one.name, "bold"),
                 _text(one.querier) if one.querier else _text("none", "yellow"),
                 _text(one.router_ports or "none"),
-                _text(f"{members}{' (floods the rest)' if one.floods else ''}"),
+                _text(f"{members}{' (floods unregistered groups)' if one.floods else ''}"),
             )
         return table
 
@@ -91,15 +91,19 @@ class Frame:
         lines = [_text(line(event), _COLOURS.get(event.kind, "")) for event in events]
         for text in lines:
             text.no_wrap, text.overflow = True, "ellipsis"
-        return Panel(Group(*lines), title="what happened", title_align="left", height=room + _FRAME)
+        return Panel(Group(*lines), title="events", title_align="left", height=room + _FRAME)
 
 
 def _matrix(stream: str, matrix: Matrix) -> RenderableType:
     """Render the reception matrix, or a single line if nothing is lost."""
     if not matrix.wrong:
-        return _text(f"{stream}: every member hears every sender", "green")
+        return _text(f"{stream}: all members receive from all senders", "green")
     rows = grid.lines(matrix, lambda sign: sign)
-    return _text("\n".join((f"{stream}: who (above) hears whom (left); # all, + some, . nothing", *rows)))
+    return _text(
+        "\n".join(
+            (f"{stream}: senders in rows, receivers in columns (# all received, + some, . none)", *rows)
+        )
+    )
 
 
 def _text(text: str, style: str = "") -> Text:

@@ -1,4 +1,4 @@
-"""Query a story at a point in time for switch tables, reception and recent events."""
+"""Query a run's timeline for the switch tables, reception and recent events at a point in time."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def _switch(name: str, known: Iterable[Known], ports: Ports) -> SwitchState:
     of: dict[Fact, list[str]] = {fact: [] for fact in Fact}
     for one in known:
         if one.fact is Fact.MEMBER:
-            members.setdefault(one.what, []).append(ports.peer(name, one.port) if one.port else "nobody")
+            members.setdefault(one.what, []).append(ports.peer(name, one.port) if one.port else "no ports")
         elif one.fact is Fact.QUERIER:
             of[one.fact].append(one.what if not one.port else ports.peer(name, one.port))
         else:

@@ -115,7 +115,7 @@ def follow_plainly(feed: Feed, say: Callable[[str], None]) -> None:
     lines, attempt = Lines(), 1
     while feed.goes_on():
         if feed.attempt > attempt:
-            say("this machine was too late for this run to count: it is made again")
+            say("scheduling delays on this host invalidated the run; retrying")
             lines, attempt = Lines(), feed.attempt
         for line in lines.new(feed.story, feed.known_s):
             say(line)

@@ -270,9 +270,9 @@ def test_igmp_means_nothing_to_a_switch_of_mld():
     ],
 )
 def test_a_querier_cannot_mix_the_protocols(settings):
-    with pytest.raises(ValueError, match=r"no version|no address"):
+    with pytest.raises(ValueError, match=r"no version|not a valid source address"):
         mld_querier(**settings)
-    with pytest.raises(ValueError, match="another protocol"):
+    with pytest.raises(ValueError, match="must use the same protocol"):
         SnoopingConfig(querier=mld_querier())
 
 

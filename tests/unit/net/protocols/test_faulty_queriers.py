@@ -85,7 +85,7 @@ def test_a_switch_learns_the_router_port_of_a_query_that_its_querier_ignores():
 
 
 def test_without_an_address_there_is_no_subnet_to_tell_others_from():
-    with pytest.raises(ValueError, match="set address"):
+    with pytest.raises(ValueError, match="set its address"):
         querier(address=IPv4Address("0.0.0.0"), ignores=(IgnoredQuery.OFF_SUBNET,))
 
 

@@ -297,7 +297,7 @@ def test_the_group_of_all_hosts_is_never_reported():
 @pytest.mark.parametrize("address", ["10.0.0.1", "ff02::fb"])
 def test_what_is_no_group_cannot_be_joined(address):
     host = MembershipHost(HostConfig(address=OWN, mac=OWN_MAC), random.Random(1))
-    with pytest.raises(ValueError, match=f"{address} is no group of IGMP"):
+    with pytest.raises(ValueError, match=f"{address} is not a valid multicast group for IGMP"):
         host.join(ip_address(address), 0.0)
 
 

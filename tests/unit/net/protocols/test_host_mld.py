@@ -136,7 +136,7 @@ def test_its_reports_are_told_in_the_words_of_mld(version, what):
 
 
 def test_a_group_of_igmp_is_none_of_mld():
-    with pytest.raises(ValueError, match="no group of MLD"):
+    with pytest.raises(ValueError, match="not a valid multicast group for MLD"):
         Bench().join(IPv4Address("239.1.1.1"))
 
 

@@ -75,19 +75,19 @@ def test_nobody_asks():
     machine = listener()
     summary = machine.summary(130)
     assert not summary.heard_a_querier
-    assert said(machine, 130).splitlines()[1] == "IGMP: no querier heard for 130 s"
+    assert said(machine, 130).splitlines()[1] == "IGMP: no querier seen for 130 s"
 
 
 def test_the_time_that_was_really_listened_is_told_and_that_it_is_short():
     machine = listener()
-    assert "no querier heard for 2 s (by default there is a query every 125 s" in said(machine, 2)
+    assert "no querier seen for 2 s (the default query interval is 125 s" in said(machine, 2)
 
 
 def test_mld_is_a_network_of_its_own():
     machine = listener(protocols=(Dialect.IGMP, Dialect.MLD))
     heard(machine, (1, query("fe80::1", version=1)))
     text = said(machine, 130)
-    assert "IGMP: no querier heard for 130 s" in text
+    assert "IGMP: no querier seen for 130 s" in text
     assert "querier fe80::1 sent a query at 1.0 s (MLD v1)" in text
 
 
@@ -99,8 +99,8 @@ def test_silence_is_told_at_its_moment_and_when_it_ends():
     assert kinds(events) == [NobodyAsks, QuerierChanged, QueryHeard, QuerierChanged]
     assert (events[0].at_s, events[0].for_s, events[0].last_s) == (258.0, 255.0, 3.0)
     assert events[2].silence_s == 397.0
-    assert "no querier had been heard for 397 s" in formatting.event_line(events[2])
-    assert "no query for 397 s; other queriers consider it gone after 255 s" in said(machine, 401)
+    assert "first general query in 397 s" in formatting.event_line(events[2])
+    assert "no query for 397 s, but other queriers time it out after 255 s" in said(machine, 401)
 
 
 def test_a_querier_that_fell_silent_is_no_querier():
@@ -108,14 +108,14 @@ def test_a_querier_that_fell_silent_is_no_querier():
     heard(machine, (3, query()))
     machine.tick(600)
     text = said(machine, 600)
-    assert "IGMP: no querier heard for 597 s, since the last query at 3.0 s" in text
+    assert "IGMP: no querier seen for 597 s (last query at 3.0 s)" in text
 
 
 def test_nobody_ever_is_told_after_255_s():
     machine = listener()
     (event,) = machine.tick(300)
     assert (event.at_s, event.last_s) == (255.0, None)
-    assert formatting.event_line(event).endswith("no querier heard for 255 s")
+    assert formatting.event_line(event).endswith("no querier seen for 255 s")
 
 
 def test_version_3_says_its_own_timers():
@@ -136,7 +136,7 @@ def test_election_and_a_loser_that_goes_on_asking():
         ("10.0.0.254", "10.0.0.1"),
     ]
     text = said(machine, 252)
-    assert "10.0.0.1 wins the election: it has the lowest address" in text
+    assert "10.0.0.1 wins the querier election because it has the lowest address" in text
     assert "10.0.0.254 sent 2 more queries although another querier has a lower address" in text
     assert "the queriers use different versions: 10.0.0.254 v2, 10.0.0.1 v3" in text
 
@@ -149,13 +149,13 @@ def test_a_query_without_an_address_is_heard_and_wins_nothing():
     ]
     text = said(machine, 130)
     assert "querier 0.0.0.0 sent a query at 1.0 s" in text
-    assert "it has no address" in text
+    assert "this querier has no IP address" in text
 
 
 def test_one_address_with_two_macs():
     machine = listener()
     heard(machine, (1, query()), (2, query(mac=b"\2\0\0\0\0\7")))
-    assert "1 of its queries came from other MAC addresses" in said(machine, 3)
+    assert "1 of this querier's queries came from other MAC addresses" in said(machine, 3)
 
 
 def test_queries_for_single_groups_are_not_general_ones():
@@ -171,9 +171,18 @@ def test_queries_for_single_groups_are_not_general_ones():
     [
         (query(around={"router_alert": False}), "has no Router Alert"),
         (query(around={"hops": 64}), "has TTL 64 instead of 1"),
-        (query(around={"destination": ip_address("224.0.0.2")}), "goes to 224.0.0.2 instead of 224.0.0.1"),
-        (query(around={"destination_mac": b"\1\0\x5e\0\0\2"}), "goes to MAC address 01:00:5e:00:00:02"),
-        (query("2001:db8::1", version=1), "comes from 2001:db8::1, but MLD must come from a link-local"),
+        (
+            query(around={"destination": ip_address("224.0.0.2")}),
+            "is addressed to 224.0.0.2 instead of 224.0.0.1",
+        ),
+        (
+            query(around={"destination_mac": b"\1\0\x5e\0\0\2"}),
+            "is addressed to MAC address 01:00:5e:00:00:02",
+        ),
+        (
+            query("2001:db8::1", version=1),
+            "has the source address 2001:db8::1, but MLD requires a link-local",
+        ),
     ],
 )
 def test_what_is_wrong_around_a_query(frame, fault):
@@ -188,7 +197,7 @@ def test_a_query_of_mld_that_no_host_heeds_is_no_querier():
     (event,) = heard(machine, (1, query("2001:db8::1", version=1)))
     assert not event.heeded
     assert not machine.summary(130).heard_a_querier
-    assert "MLD: no querier heard for 130 s" in said(machine, 130)
+    assert "MLD: no querier seen for 130 s" in said(machine, 130)
 
 
 def test_messages_of_version_1_need_no_router_alert():
@@ -206,9 +215,9 @@ def test_each_vlan_is_a_network_of_its_own():
     assert "general query from 10.0.0.254" in formatting.event_line(events[0])
     assert formatting.event_line(events[0]).endswith("in VLAN 20")
     text = said(machine, 130)
-    assert "IGMP: no querier heard for 130 s" in text
+    assert "IGMP: no querier seen for 130 s" in text
     assert "IGMP in VLAN 20: querier 10.0.0.254 sent a query at 1.0 s" in text
-    assert "IGMP in VLAN 30: no querier heard for 130 s" in text
+    assert "IGMP in VLAN 30: no querier seen for 130 s" in text
     assert "239.192.1.1 in VLAN 30: 10.0.0.5" in text
 
 
@@ -258,7 +267,7 @@ def test_a_membership_that_nobody_renews_runs_out():
     (event,) = [event for event in events if isinstance(event, RanOut)]
     assert (event.at_s, event.for_s, event.asked) == (263.0, 260.0, False)  # RFC 9776 section 8.4
     assert formatting.event_line(event).endswith(
-        "the membership of 239.192.1.1 aged out: no report for 260 s (last one from 10.0.0.1 at 3.0 s), "
+        "the membership of 239.192.1.1 aged out: no report for 260 s (last report from 10.0.0.1 at 3.0 s), "
         "and there was no query"
     )
     assert "aged out at 263.0 s" in said(machine, 300)
@@ -285,7 +294,7 @@ def test_a_report_to_the_wrong_address_without_router_alert():
     frame = report("10.0.0.1", str(G), destination=ip_address("224.0.0.2"), router_alert=False)
     (event,) = heard(machine, (1, frame))
     assert len(event.faults) == 2
-    assert "goes to 224.0.0.2 instead of 239.192.1.1" in said(machine, 2)
+    assert "is addressed to 224.0.0.2 instead of 239.192.1.1" in said(machine, 2)
 
 
 # --- own memberships and data -----------------------------------------------------------------------------
@@ -311,7 +320,8 @@ def test_flooded_groups_are_those_that_this_host_did_not_ask_for():
     text = said(machine, 130)
     assert (
         "flooded, not joined by this host:\n"
-        "    239.192.9.9 port 5405 from 10.0.0.5: 2 packets, from 2.0 s to 3.0 s, no host has reported it"
+        "    239.192.9.9 port 5405 from 10.0.0.5: 2 packets, from 2.0 s to 3.0 s, "
+        "no host has reported this group"
     ) in text
 
 
@@ -320,7 +330,7 @@ def test_data_that_another_host_reported_says_so_by_not_saying_that_nobody_did()
     heard(machine, (1, report("10.0.0.7", str(G))), (2, datagram("10.0.0.5", str(G))))
     (stream,) = machine.summary(3).flooded
     assert stream.reported
-    assert "no host has reported it" not in said(machine, 3)
+    assert "no host has reported this group" not in said(machine, 3)
 
 
 def test_a_guest_behind_the_interface_asks_by_its_report():
@@ -347,7 +357,7 @@ def test_of_a_capture_nobody_knows_who_asked():
 
 def test_own_memberships_that_were_not_refreshed():
     machine = listener(own=[G, ip_address("224.0.0.251")])
-    assert "239.192.1.1: no report in 130 s, there was no query" in said(machine, 130)
+    assert "239.192.1.1: no report in 130 s, and there was no query" in said(machine, 130)
     assert "224.0.0.251" not in said(machine, 130)
     heard(machine, (131, report("10.0.0.1", str(G))), here=True)
     assert "239.192.1.1: reported once, last at 131.0 s" in said(machine, 132)
@@ -379,9 +389,9 @@ def test_pim_routers_say_hello_and_goodbye():
     events = heard(machine, (1, hello), (31, hello), (32, bye))
     assert kinds(events) == [RouterHeard, RouterHeard]
     assert formatting.event_line(events[1]).endswith(
-        "from router 10.0.0.254: hold time 0 s, it is shutting down"
+        "from router 10.0.0.254: hold time 0 s (the router is shutting down)"
     )
-    assert "10.0.0.254: 3 hellos, hold time 0 s, it is shutting down" in said(machine, 40)
+    assert "10.0.0.254: 3 hellos, hold time 0 s (the router is shutting down)" in said(machine, 40)
 
 
 def test_damaged_messages_are_counted_by_what_is_wrong():
@@ -390,7 +400,7 @@ def test_damaged_messages_are_counted_by_what_is_wrong():
     broken[-1] ^= 0xFF
     events = heard(machine, (1, bytes(broken)), (2, bytes(broken)))
     assert kinds(events) == [DamagedHeard]
-    assert "2 frames: the IGMP checksum is wrong" in said(machine, 3)
+    assert "2 frames: invalid IGMP checksum" in said(machine, 3)
 
 
 def test_narrowed_to_a_group():
@@ -423,11 +433,11 @@ def test_what_is_not_kept_is_said():
     summary = machine.summary(4)
     assert (len(summary.streams), len(summary.groups[0].hosts)) == (MOST_STREAMS, MOST_HOSTS)
     assert [(one.count, one.what) for one in summary.lacking] == [
-        (2, "with queries of more queriers than are kept"),
-        (3, "with reports of more groups or hosts than are kept"),
-        (5, "of data of more streams than are kept"),
+        (2, "with queries ignored because the limit on tracked queriers was reached"),
+        (3, "with reports ignored because the limit on tracked groups or hosts was reached"),
+        (5, "of data ignored because the limit on tracked streams was reached"),
     ]
-    assert "5 frames of data of more streams than are kept" in said(machine, 4)
+    assert "5 frames of data ignored because the limit on tracked streams was reached" in said(machine, 4)
 
 
 def test_more_vlans_than_are_kept():
@@ -435,4 +445,7 @@ def test_more_vlans_than_are_kept():
     heard(machine, *((1, query(vlan=vlan)) for vlan in range(1, MOST_NETWORKS + 4)))
     summary = machine.summary(2)
     assert len(summary.networks) == MOST_NETWORKS
-    assert (summary.lacking[0].count, summary.lacking[0].what) == (4, "of more VLANs than are kept")
+    assert (summary.lacking[0].count, summary.lacking[0].what) == (
+        4,
+        "ignored because the limit on tracked VLANs was reached",
+    )

@@ -92,7 +92,7 @@ def test_a_readable_descriptor_is_served_while_waiting(loop):
 def test_a_wait_ends_at_its_limit_and_says_what_it_waited_for(loop):
     later = []
     loop.call_at(loop.now() + 1, lambda: later.append("fired"))
-    with pytest.raises(LabError, match=r"waited 0\.02 s for sw1 to learn n1"):
+    with pytest.raises(LabError, match=r"timed out after 0\.02 s waiting for sw1 to learn n1"):
         loop.wait_for(lambda: False, 0.02, lambda: "sw1 to learn n1")
     assert not later
 

@@ -97,4 +97,4 @@ def test_everything_else_shortly():
 def test_a_frame_cut_short_is_damaged_and_no_more(length):
     whole = igmp.igmp_frame(Query(), source=HERE, source_mac=MAC)
     if length < len(whole):
-        assert text(whole[:length]).startswith("damaged frame of ")
+        assert text(whole[:length]).startswith("malformed frame of ")

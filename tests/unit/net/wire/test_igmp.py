@@ -132,19 +132,19 @@ def test_rounding_never_shortens_and_stays_within_a_sixteenth(seconds):
 @pytest.mark.parametrize(
     ("message", "sentence"),
     [
-        (Query(version=2, max_response_s=0.0), "is a version 1 query"),
-        (Query(version=1, group=GROUP), "names no group"),
-        (Query(version=2, sources=(HOST,)), "need version 3"),
-        (Query(version=1, suppress=True), "need version 3"),
-        (Query(version=4), "no query of IGMP version 4"),
+        (Query(version=2, max_response_s=0.0), "denotes an IGMPv1 query"),
+        (Query(version=1, group=GROUP), "cannot specify a group"),
+        (Query(version=2, sources=(HOST,)), "require IGMPv3"),
+        (Query(version=1, suppress=True), "require IGMPv3"),
+        (Query(version=4), "unsupported IGMP query version 4"),
         (Query(version=2, max_response_s=25.6), "at most 25.5 s"),
-        (Query(version=3, max_response_s=3174.5), "holds 0 to 31744 units, not 31745"),
-        (Query(version=3, query_interval_s=31745.0), "holds 0 to 31744 units"),
-        (Query(version=3, sources=(HOST,) * 65536), "cannot count 65536"),
-        (Report(version=3, group=GROUP), "versions 1 and 2, not 3"),
-        (Leave(group=GROUP_V6), "IGMP speaks of IPv4, and ff02::db8:1 is none"),
-        (Query(version=3, sources=(HOST, GROUP_V6)), "speaks of IPv4"),
-        (RecordReport(records=(GroupRecord(type=RecordType.IS_EX, group=GROUP_V6),)), "speaks of IPv4"),
+        (Query(version=3, max_response_s=3174.5), "represent 0 to 31744 units, got 31745"),
+        (Query(version=3, query_interval_s=31745.0), "represent 0 to 31744 units"),
+        (Query(version=3, sources=(HOST,) * 65536), "cannot encode a count of 65536"),
+        (Report(version=3, group=GROUP), "version 1 or 2, got version 3"),
+        (Leave(group=GROUP_V6), "IGMP requires IPv4 addresses, got ff02::db8:1"),
+        (Query(version=3, sources=(HOST, GROUP_V6)), "requires IPv4"),
+        (RecordReport(records=(GroupRecord(type=RecordType.IS_EX, group=GROUP_V6),)), "requires IPv4"),
     ],
 )
 def test_what_the_wire_cannot_say_is_refused(message, sentence):
@@ -160,7 +160,7 @@ def test_a_report_cannot_go_to_one_host():
 @pytest.mark.parametrize("length", [9, 10, 11])
 def test_no_version_of_the_query_is_that_long(length):
     """RFC 9776 section 7.1: such queries are ignored."""
-    with pytest.raises(Malformed, match="no version"):
+    with pytest.raises(Malformed, match="invalid IGMP query length"):
         igmp.decode(with_checksum(bytes([0x11, 100]) + bytes(length - 2)))
 
 

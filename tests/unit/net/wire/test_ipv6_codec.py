@@ -70,7 +70,7 @@ def test_a_fragment_is_a_packet_of_its_own_protocol():
 @pytest.mark.parametrize(
     ("data", "sentence"),
     [
-        (bytes(39), "has 40 bytes, here are 39"),
+        (bytes(39), "expected 40 bytes, got 39"),
         (packet(UDP, b"data")[:-1], "length"),
         (b"\x40" + packet(UDP, b"data")[1:], "version"),
         (packet(0, b""), "extension header"),

@@ -92,14 +92,14 @@ def test_max_response_delay_is_rounded_up_to_what_the_wire_can_say(version, seco
 @pytest.mark.parametrize(
     ("message", "sentence"),
     [
-        (Query(version=3), "no query of MLD version 3"),
+        (Query(version=3), "unsupported MLD query version 3"),
         (Query(version=1, max_response_s=65.536), "at most 65.535 s"),
-        (Query(version=2, max_response_s=8387.585), "holds 0 to 8387584 units"),
-        (Query(version=1, robustness=2), "need version 2 of MLD"),
-        (Query(version=1, sources=(GLOBAL,)), "need version 2 of MLD"),
-        (Report(version=2, group=GROUP), "version 1 only, not 2"),
-        (Leave(group=IPv4Address("239.192.1.1")), "MLD speaks of IPv6, and 239.192.1.1 is none"),
-        (Query(version=2, sources=(IPv4Address("10.0.0.1"),)), "speaks of IPv6"),
+        (Query(version=2, max_response_s=8387.585), "represent 0 to 8387584 units"),
+        (Query(version=1, robustness=2), "require MLDv2"),
+        (Query(version=1, sources=(GLOBAL,)), "require MLDv2"),
+        (Report(version=2, group=GROUP), "must be version 1, got version 2"),
+        (Leave(group=IPv4Address("239.192.1.1")), "MLD requires IPv6 addresses, got 239.192.1.1"),
+        (Query(version=2, sources=(IPv4Address("10.0.0.1"),)), "requires IPv6"),
     ],
 )
 def test_what_the_wire_cannot_say_is_refused(message, sentence):
@@ -110,7 +110,7 @@ def test_what_the_wire_cannot_say_is_refused(message, sentence):
 @pytest.mark.parametrize("length", [25, 26, 27])
 def test_no_version_of_the_query_is_that_long(length):
     """RFC 9777 section 8.1: such queries are ignored."""
-    with pytest.raises(Malformed, match="no version"):
+    with pytest.raises(Malformed, match="invalid MLD query length"):
         decoded(summed(bytes([130]) + bytes(length - 1)))
 
 

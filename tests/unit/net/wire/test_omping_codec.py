@@ -163,7 +163,7 @@ def test_damaged_messages_are_malformed(data):
 
 @pytest.mark.parametrize("field", ["client_id", "session", "server_info"])
 def test_what_would_be_read_as_absent_is_not_written(field):
-    with pytest.raises(ValueError, match="at least one byte"):
+    with pytest.raises(ValueError, match="must not be empty"):
         omping.pack(Message(kind=MessageType.INIT, **{field: b""}))
 
 

@@ -72,7 +72,7 @@ def test_joins_and_other_versions_are_no_hello(first):
 
 @pytest.mark.parametrize("hold_time_s", [-1.0, 65535.0, 1e9])
 def test_a_hold_time_that_the_wire_has_no_room_for_is_refused(hold_time_s):
-    with pytest.raises(ValueError, match="0 to 65534 s or for ever"):
+    with pytest.raises(ValueError, match="0 to 65534 s or infinite"):
         pim.hello_frame(pim.Hello(source=ROUTER, hold_time_s=hold_time_s), source_mac=MAC)
 
 
@@ -82,7 +82,7 @@ def test_a_hold_time_that_the_wire_has_no_room_for_is_refused(hold_time_s):
         ("200000", "at least 4 bytes"),
         ("20000000 0001", "past the end"),
         ("20000000 0001 0004 0069", "past the end"),
-        ("20000000 0001 0001 69", "has 2 bytes"),
+        ("20000000 0001 0001 69", "must be 2 bytes long"),
     ],
 )
 def test_damage(message, sentence):

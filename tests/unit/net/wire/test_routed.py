@@ -63,7 +63,7 @@ def test_of_ipv6_it_is_the_hop_limit():
 
 @pytest.mark.parametrize("ttl", [0, 1])
 def test_nothing_is_sent_without_a_ttl(ttl):
-    with pytest.raises(ValueError, match=f"a TTL of {ttl} ends here"):
+    with pytest.raises(ValueError, match=f"a TTL of {ttl} cannot be forwarded"):
         passed_on(frame4(ttl), ROUTER)
 
 

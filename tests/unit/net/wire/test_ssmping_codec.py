@@ -168,7 +168,7 @@ def test_a_reply_that_was_cut_is_read_up_to_there():
 
 @pytest.mark.parametrize("missing", [1, 9, 17])
 def test_a_reply_without_what_the_client_sent_is_malformed(missing):
-    with pytest.raises(Malformed, match="without its client's"):
+    with pytest.raises(Malformed, match="lacks the client's"):
         ssmping.echo(HEAD[:missing])
 
 

@@ -42,7 +42,7 @@ def test_rounding_never_shortens_and_takes_the_next_code(code, data):
 
 @pytest.mark.parametrize("units", [-1, 31745])
 def test_what_does_not_fit_is_refused(units):
-    with pytest.raises(ValueError, match="a code of 8 bits holds 0 to 31744 units"):
+    with pytest.raises(ValueError, match="a time code of 8 bits can represent 0 to 31744 units"):
         SHORT.encode(units)
 
 

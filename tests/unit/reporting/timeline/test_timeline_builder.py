@@ -43,8 +43,9 @@ def test_members_that_are_forgotten_are_the_answer(tmp_path: Path) -> None:
     story = told(tmp_path, NOBODY_ASKS, "as-shipped")
     assert story.status is Status.FAILED
     assert story.answer == (
-        "n1 to n4 stopped hearing totem at 261 s: "
-        "sw1 forgot its members, since no switch, router or host of this network runs a querier"
+        "n1 to n4 stopped receiving totem at 261 s: "
+        "sw1 removed all member ports from the group; "
+        "no switch, router or host of this network runs a querier"
     )
     assert [lane.kind for lane in story.lanes] == [LaneKind.SWITCH, *[LaneKind.NODE] * 4]
     lost = [event for event in story.events if event.kind is EventKind.LOST]
@@ -54,7 +55,7 @@ def test_members_that_are_forgotten_are_the_answer(tmp_path: Path) -> None:
 
 def test_a_run_without_losses_says_so(tmp_path: Path) -> None:
     story = told(tmp_path, NOBODY_ASKS, "querier-on")
-    assert story.answer == "all members heard everything"
+    assert story.answer == "all members received every datagram"
     assert story.wrong is None
     queries = [event for event in story.events if event.kind is EventKind.QUERY]
     assert max(event.count for event in queries) > 1

@@ -1,7 +1,7 @@
 """Parser for the summary of ``mcast listen``, which lists queriers and received groups.
 
 A querier is reported as missing only if the command listened for at least the default query interval. The
-different wording of version 0.1.0 is also accepted.
+wording of earlier versions is also accepted.
 """
 
 from __future__ import annotations
@@ -23,17 +23,17 @@ from multicast_harness.ingest.outputs.base.text import Line
 _QUERY_INTERVAL_S = 125.0
 """RFC 9776 section 8.2."""
 _NETWORK = r"(?P<family>IGMP|MLD)(?: in VLAN (?P<vlan>[\d.]+))?"
-_NOBODY = re.compile(rf"^{_NETWORK}: no querier heard for (?P<for>[\d.]+) s")
+_NOBODY = re.compile(rf"^{_NETWORK}: no querier (?:seen|heard) for (?P<for>[\d.]+) s")
 _QUERIER = re.compile(
     rf"^{_NETWORK}: querier (?P<address>[0-9a-fA-F.:]+)(?P<here> \([^)]*\))?"
     r" (?:sent (?:a query|queries)|asked) at .*"
     r"\((?:IGMP|MLD) v(?P<version>[123])[^,)]*(?:, every (?P<every>[\d.]+) s)?\)"
 )
 _PART = re.compile(
-    r"^(?:data(?: for link-local groups)?:|members heard:|PIM routers:|damaged:|not in this summary:|note:"
+    r"^(?:data(?: for link-local groups)?:|reported groups:|PIM routers:|damaged:|not in this summary:|note:"
     r"|joined by this host:|flooded, not joined by this host:"
-    r"|causes that fit, if multicast is lost or flooded:"
-    r"|this host is in:|flooded: this host did not ask for it"
+    r"|(?:possible causes|causes that fit,) if multicast is lost or flooded:"
+    r"|members heard:|this host is in:|flooded: this host did not ask for it"
     r"|what this fits, if multicast is lost or comes where nobody wants it:)$"
 )
 _STREAM = re.compile(

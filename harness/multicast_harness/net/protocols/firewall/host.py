@@ -89,7 +89,7 @@ def _read(commands: tuple[Command, ...]) -> tuple[Ruleset, tuple[str, ...]]:
         except UnsupportedRuleError as error:
             found[str(error)] = None
     for rule in loops(tables):
-        found[f'finds a jump back to itself in "{rule.text}"'] = None
+        found[f'cannot apply "{rule.text}": the jump creates a loop'] = None
     ruleset = Ruleset(tables)
     for rule in ruleset.reachable():
         for word in rule.unsupported:

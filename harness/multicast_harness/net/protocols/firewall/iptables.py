@@ -58,7 +58,7 @@ class Call:
                     chain.rules.clear()
             case "-N":
                 if self._spec.chain in self._chains:
-                    raise self._refused(f"finds the chain {self._spec.chain} already there")
+                    raise self._refused(f"chain {self._spec.chain} already exists")
                 self._chains[self._spec.chain] = Chain(name=self._spec.chain)
             case "-X":
                 self._remove_chains()
@@ -67,15 +67,15 @@ class Call:
             case "-Z":
                 pass
             case _:
-                raise self._refused("finds no command")
+                raise self._refused("no command is specified")
 
     def _refused(self, problem: str) -> UnsupportedRuleError:
-        return UnsupportedRuleError(f'{problem} in "{self._text}"')
+        return UnsupportedRuleError(f'cannot apply "{self._text}": {problem}')
 
     def _chain(self, name: str = "") -> Chain:
         chain = self._chains.get(name or self._spec.chain)
         if chain is None:
-            raise self._refused(f"finds no chain {name or self._spec.chain}")
+            raise self._refused(f"chain {name or self._spec.chain} does not exist")
         return chain
 
     def _put(self) -> None:
@@ -85,7 +85,7 @@ class Call:
         if spec.command != "-A":
             at = (spec.number or 1) - 1
             if not 0 <= at <= len(chain.rules) - (spec.command == "-R"):
-                raise self._refused(f"finds no rule {spec.number} of {chain.name}")
+                raise self._refused(f"chain {chain.name} has no rule {spec.number}")
         chain.rules[at : at + (spec.command == "-R")] = rules
 
     def _rules(self) -> list[FirewallRule]:
@@ -95,7 +95,7 @@ class Call:
             raise self._refused(spec.wrong)
         chain = spec.chain
         if (spec.asks_in and chain in _OUTGOING) or (spec.asks_out and chain in _INCOMING):
-            raise self._refused(f"finds an interface that {chain} does not know")
+            raise self._refused(f"the interface option is not valid in chain {chain}")
         action, target, unsupported = spec.action, "", list(spec.unsupported)
         if spec.target in _TERMINAL:
             action = _TERMINAL[spec.target]
@@ -103,7 +103,7 @@ class Call:
             target = self._chain(spec.target).name
             action = Action.GOTO if spec.goes else Action.JUMP
             if self._chains[target].hook:
-                raise self._refused(f"finds a jump to the built-in chain {target}")
+                raise self._refused(f"a rule cannot jump to the built-in chain {target}")
         if spec.table == "nat" and action is Action.DROP:
             action = Action.UNKNOWN
             unsupported.append(f"-t nat ... -j {spec.target}")
@@ -124,19 +124,19 @@ class Call:
         chain, spec = self._chain(), self._spec
         if spec.number:
             if spec.number > len(chain.rules):
-                raise self._refused(f"finds no rule {spec.number} of {chain.name}")
+                raise self._refused(f"chain {chain.name} has no rule {spec.number}")
             del chain.rules[spec.number - 1]
             return
         for unwanted in self._rules():
             found = [index for index, rule in enumerate(chain.rules) if rule.content == unwanted.content]
             if not found:
-                raise self._refused("finds no such rule to delete")
+                raise self._refused("there is no matching rule to delete")
             del chain.rules[found[0]]
 
     def _set_policy(self) -> None:
         chain, policy = self._chain(), self._spec.policy
         if not chain.hook or policy not in ("ACCEPT", "DROP"):
-            raise self._refused(f"finds no policy {policy} for {chain.name}")
+            raise self._refused(f"policy {policy} is not valid for chain {chain.name}")
         chain.accepts, chain.policy_text = policy == "ACCEPT", self._text
 
     def _remove_chains(self) -> None:
@@ -146,14 +146,14 @@ class Call:
                 continue
             used = any(rule.target == chain.name for other in self._chains.values() for rule in other.rules)
             if chain.rules or used:
-                raise self._refused(f"finds the chain {chain.name} in use")
+                raise self._refused(f"chain {chain.name} is still in use")
             del self._chains[chain.name]
 
     def _rename(self) -> None:
         chain, new = self._chain(), self._spec.policy
         if chain.hook or not new or new in self._chains:
-            raise self._refused(f"finds no other name for {chain.name}")
-        raise self._refused('cannot evaluate "-E"')
+            raise self._refused(f"chain {chain.name} cannot be given that name")
+        raise UnsupportedRuleError(f'cannot evaluate "-E" in "{self._text}"')
 
 
 def chains_of(tables: Tables, family: str, table: str, text: str) -> dict[str, Chain]:
@@ -161,7 +161,7 @@ def chains_of(tables: Tables, family: str, table: str, text: str) -> dict[str, C
     chains = tables.get((family, table))
     if chains is None:
         if table not in _BUILT_IN:
-            raise UnsupportedRuleError(f'finds no table {table} in "{text}"')
+            raise UnsupportedRuleError(f'cannot apply "{text}": table {table} does not exist')
         chains = tables[family, table] = {}
         born = sum(bool(chain.hook) for some in tables.values() for chain in some.values())
         for name, priority in _BUILT_IN[table].items():
@@ -206,4 +206,4 @@ def _restore_chain(chains: dict[str, Chain], words: list[str], line: str) -> Non
     if policy in ("ACCEPT", "DROP") and chains[name].hook:
         chains[name].accepts, chains[name].policy_text = policy == "ACCEPT", line
     elif policy != "-":
-        raise UnsupportedRuleError(f'finds no policy {policy} for {name} in "{line}"')
+        raise UnsupportedRuleError(f'cannot apply "{line}": policy {policy} is not valid for chain {name}')

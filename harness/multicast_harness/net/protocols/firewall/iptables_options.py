@@ -156,7 +156,7 @@ class Spec:
     asks_in: bool = False
     asks_out: bool = False
     wrong: str = ""
-    """The reason why the real tool would reject the call, as a verb phrase."""
+    """The reason why the real tool would reject the call, or an empty string."""
 
 
 def read_spec(tool: str, arguments: tuple[str, ...], text: str) -> Spec:
@@ -188,7 +188,7 @@ class _Reader:
             elif word.startswith("-") and len(word) > 1:
                 self._short(word)
             elif not self._skipping:
-                raise self._refused(f'finds "{word}" out of place')
+                raise self._refused(f'unexpected argument "{word}"')
             self._negated = False
         self._spec.conditions[:0] = (self._basic[key] for key in sorted(self._basic))
         return self._spec
@@ -196,14 +196,14 @@ class _Reader:
     # --- tokens ---------------------------------------------------------------------------------------------
 
     def _refused(self, problem: str) -> UnsupportedRuleError:
-        return UnsupportedRuleError(f'{problem} in "{self._text}"')
+        return UnsupportedRuleError(f'cannot apply "{self._text}": {problem}')
 
     def _wrong(self, problem: str) -> None:
         self._spec.wrong = self._spec.wrong or problem
 
     def _value(self, option: str) -> str:
         if not self._words:
-            raise self._refused(f"finds nothing after {option}")
+            raise self._refused(f"option {option} requires an argument")
         return self._words.pop(0)
 
     def _optional(self) -> str:
@@ -270,14 +270,14 @@ class _Reader:
             if self._words and self._words[0].isdigit():
                 self._words.pop(0)
         elif option in ("-4", "-6") and option != f"-{self._version}":
-            raise self._refused(f'cannot evaluate "{option}"')
+            raise UnsupportedRuleError(f'cannot evaluate "{option}" in "{self._text}"')
         elif option not in ("-v", "-n", "-x", "-4", "-6"):
             self._spec.unsupported.append(option)
 
     def _command(self, option: str) -> None:
         spec = self._spec
         if spec.command:
-            raise self._refused("finds two commands")
+            raise self._refused("more than one command is specified")
         spec.command = option
         if option in ("-F", "-X", "-Z"):
             spec.chain = self._optional()
@@ -305,7 +305,7 @@ class _Reader:
         asked = Field.SOURCE if option == "-s" else Field.DESTINATION
         words = word.split(",")
         if self._negated and len(words) > 1:
-            self._wrong(f'finds "!" before several addresses, {word},')
+            self._wrong(f'"!" cannot be used with multiple addresses ({word})')
         try:
             found = tuple((addresses(asked, [one], self._version, negated=self._negated),) for one in words)
         except ValueError as error:
@@ -329,7 +329,7 @@ class _Reader:
             self._spec.unsupported.append(f"-m {name}")
             return
         if name == "multiport" and self._protocol not in _PORTED:
-            self._wrong("finds -m multiport without -p udp or -p tcp before it")
+            self._wrong("-m multiport requires a preceding -p udp or -p tcp")
         self._loaded.append(name)
 
     def _take_target(self, option: str, name: str) -> None:
@@ -360,7 +360,7 @@ class _Reader:
 
     def _match(self, option: str) -> None:
         if self._has_ports(option) and self._protocol not in _PORTED:
-            self._wrong(f"finds {option} without -p udp or -p tcp")
+            self._wrong(f"option {option} requires -p udp or -p tcp")
         value = self._value(option)
         try:
             self._spec.conditions.extend(self._conditions(option, value))
@@ -439,7 +439,7 @@ class _Reader:
     def _message_types(self, option: str, value: str) -> tuple[Condition, ...]:
         icmp = option == "--icmp-type"
         if self._protocol != (ICMP if icmp else ICMPV6):
-            self._wrong(f"finds {option} without its protocol")
+            self._wrong(f"option {option} requires -p with the matching ICMP protocol")
         if value == "any":
             return ()
         word, slash, code = value.partition("/")

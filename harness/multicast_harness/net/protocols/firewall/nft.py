@@ -90,13 +90,15 @@ class Nft:
     def _chains(self, one: Statement) -> dict[str, Chain]:
         chains = self._tables.get((one.family, one.table))
         if chains is None:
-            raise UnsupportedRuleError(f'finds no table {one.family} {one.table} in "{one.text}"')
+            raise UnsupportedRuleError(
+                f'cannot apply "{one.text}": table {one.family} {one.table} does not exist'
+            )
         return chains
 
     def _find(self, one: Statement) -> Chain:
         chain = self._chains(one).get(one.name)
         if chain is None:
-            raise UnsupportedRuleError(f'finds no chain {one.name} in "{one.text}"')
+            raise UnsupportedRuleError(f'cannot apply "{one.text}": chain {one.name} does not exist')
         return chain
 
     def _chain(self, one: Statement) -> None:
@@ -105,7 +107,7 @@ class Nft:
             if one.name not in chains:
                 chains[one.name] = Chain(name=one.name)
             elif one.verb == "create":
-                raise UnsupportedRuleError(f'finds the chain {one.name} already there in "{one.text}"')
+                raise UnsupportedRuleError(f'cannot apply "{one.text}": chain {one.name} already exists')
             self._make_base(chains[one.name], one)
             return
         chain = self._find(one)
@@ -115,7 +117,7 @@ class Nft:
             chains = self._chains(one)
             used = any(rule.target == chain.name for other in chains.values() for rule in other.rules)
             if used or (chain.rules and not chain.hook):
-                raise UnsupportedRuleError(f'finds the chain {one.name} in use in "{one.text}"')
+                raise UnsupportedRuleError(f'cannot apply "{one.text}": chain {one.name} is still in use')
             del chains[one.name]
         else:
             raise _refused(f"{one.verb} chain", one)
@@ -150,12 +152,12 @@ class Nft:
                 raise _refused("index", one)
             at = int(words[1]) + (one.verb == "add")
             if at > len(chain.rules) or at - (one.verb == "add") >= len(chain.rules):
-                raise UnsupportedRuleError(f'finds no rule {words[1]} in "{one.text}"')
+                raise UnsupportedRuleError(f'cannot apply "{one.text}": there is no rule at index {words[1]}')
             words = words[2:]
         rules = read_rule(words, one, self._sets)
         for rule in rules:
             if rule.target and rule.target not in self._chains(one):
-                raise UnsupportedRuleError(f'finds no chain {rule.target} in "{one.text}"')
+                raise UnsupportedRuleError(f'cannot apply "{one.text}": chain {rule.target} does not exist')
         chain.rules[at:at] = rules
 
 

@@ -213,7 +213,7 @@ class _RuleReader:
 
     def _value(self) -> str:
         if not self._words:
-            raise UnsupportedRuleError(f'finds no end in "{self._one.text}"')
+            raise UnsupportedRuleError(f'cannot parse "{self._one.text}": the rule is incomplete')
         return self._words.pop(0)
 
     def _made(self, action: Action, target: str = "", *more: Condition) -> FirewallRule:
@@ -313,7 +313,9 @@ class _RuleReader:
         family = _OF_FAMILY.get(self._one.family)
         if need.field is Field.VERSION and family is not None:
             if not need.holds(family):
-                raise UnsupportedRuleError(f'finds another family than its table has in "{self._one.text}"')
+                raise UnsupportedRuleError(
+                    f"cannot apply \"{self._one.text}\": the rule's address family differs from the table's"
+                )
             return
         if need not in self._conditions:
             self._conditions.append(need)
@@ -367,7 +369,7 @@ class _RuleReader:
         if word.startswith("@"):
             key = self._one.family, self._one.table, word[1:]
             if key not in self._sets:
-                raise UnsupportedRuleError(f'finds no set {word} in "{self._one.text}"')
+                raise UnsupportedRuleError(f'cannot apply "{self._one.text}": set {word} does not exist')
             return _split(self._sets[key])
         words = [word]
         while self._words and (self._words[0] in (",", ".", "-") or words[-1] in (",", ".", "-")):

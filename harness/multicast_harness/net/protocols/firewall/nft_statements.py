@@ -52,7 +52,7 @@ def _words(text: str) -> list[str]:
     while at < len(text):
         match = _WORD.match(text, at)
         if match is None:
-            raise UnsupportedRuleError(f"cannot read {text[at : at + 20]!r} of nft's ruleset")
+            raise UnsupportedRuleError(f"cannot parse the nft ruleset at {text[at : at + 20]!r}")
         if match["skip"] is None:
             words.append(match[0])
         at = match.end()
@@ -97,12 +97,12 @@ class _Reader:
 
     def _next(self) -> str:
         if self._at >= len(self._words):
-            raise UnsupportedRuleError("finds no end to nft's ruleset: a brace is not closed")
+            raise UnsupportedRuleError("cannot parse the nft ruleset: a brace is not closed")
         word = self._words[self._at]
         self._at += 1
         if word.startswith("$"):
             if word[1:] not in self._defined:
-                raise UnsupportedRuleError(f'finds no definition of "{word}"')
+                raise UnsupportedRuleError(f'cannot parse the nft ruleset: variable "{word}" is not defined')
             self._words[self._at - 1 : self._at] = self._defined[word[1:]]
             self._at -= 1
             return self._next()

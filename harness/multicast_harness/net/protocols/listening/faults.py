@@ -13,24 +13,24 @@ from multicast_harness.net.protocols.listening.frames import Frame
 from multicast_harness.net.wire import ethernet, igmp, mld
 from multicast_harness.net.wire.membership import Address, ControlFrame, Leave, Query, RecordReport, Report
 
-_LINK_SOURCES = "but MLD must come from a link-local address"
-
 
 def faults(frame: Frame, message: ControlFrame) -> tuple[str, ...]:
     """Return why a switch, a router or a host may ignore a message; empty if it follows the RFCs."""
     found = []
     if not message.router_alert and not _is_version_1_of_igmp(frame, message):
-        found.append("has no Router Alert option, and some switches then ignore it")
+        found.append("has no Router Alert option, so some switches ignore it")
     if message.hops != 1:
         name = "TTL" if frame.dialect is Dialect.IGMP else "hop limit"
         found.append(f"has {name} {message.hops} instead of 1")
     expected = _destination(frame.dialect, message)
     if message.destination != expected:
-        found.append(f"goes to {message.destination} instead of {expected}")
+        found.append(f"is addressed to {message.destination} instead of {expected}")
     elif frame.destination_mac != ethernet.multicast_mac(expected):
-        found.append(f"goes to MAC address {frame.destination_mac.hex(':')}, which is not that of {expected}")
+        found.append(
+            f"is addressed to MAC address {frame.destination_mac.hex(':')}, which does not match {expected}"
+        )
     if frame.dialect is Dialect.MLD and not message.source.is_link_local and not _during_start(message):
-        found.append(f"comes from {message.source}, {_LINK_SOURCES}")
+        found.append(f"has the source address {message.source}, but MLD requires a link-local source")
     return tuple(found)
 
 

@@ -46,8 +46,8 @@ _SHOWN_LINES = 50
 
 
 def seconds(value: float) -> str:
-    """Format a duration, for example ``130 s``, ``128.1 s`` or ``ever``."""
-    return f"{round(value, 1):.10g} s" if math.isfinite(value) else "ever"
+    """Format a duration, for example ``130 s``, ``128.1 s`` or ``infinite``."""
+    return f"{round(value, 1):.10g} s" if math.isfinite(value) else "infinite"
 
 
 def moment(value: float) -> str:
@@ -72,8 +72,8 @@ def _happened(event: Event) -> str:
         case QuerierChanged():
             text = _change(event)
         case NobodyAsks():
-            since = "" if event.last_s is None else f", since the last query at {moment(event.last_s)}"
-            text = f"no querier heard for {seconds(event.for_s)}{since}"
+            since = "" if event.last_s is None else f" (last query at {moment(event.last_s)})"
+            text = f"no querier seen for {seconds(event.for_s)}{since}"
         case Reported():
             text = _report(event)
         case Left():
@@ -86,7 +86,7 @@ def _happened(event: Event) -> str:
         case DataBegan():
             text = _data(event)
         case DamagedHeard():
-            text = f"damaged message from {event.mac.hex(':')}: {event.why}"
+            text = f"malformed message from {event.mac.hex(':')}: {event.why}"
         case _:
             assert_never(event)
     return text
@@ -105,9 +105,13 @@ def _query(event: QueryHeard) -> str:
     if query.robustness or query.query_interval_s:
         says += f", QRV {query.robustness}, QQIC {seconds(query.query_interval_s)}"
     where = _HERE if event.here else f" ({event.mac.hex(':')})"
-    late = "" if event.silence_s is None else f"; no querier had been heard for {seconds(event.silence_s)}"
-    ignored = "" if event.heeded else "; hosts ignore it"
-    zero = "; some switches and hosts ignore queries from that address" if event.source.is_unspecified else ""
+    late = "" if event.silence_s is None else f"; first general query in {seconds(event.silence_s)}"
+    ignored = "" if event.heeded else "; hosts ignore this query"
+    zero = (
+        "; some switches and hosts ignore queries from the unspecified address"
+        if event.source.is_unspecified
+        else ""
+    )
     wrong = _wrong("the query", event.faults)
     return f"{about} from {event.source}{where}: {says}{late}{zero}{wrong}{ignored}"
 
@@ -131,8 +135,8 @@ def _report(event: Reported) -> str:
 def _ran_out(event: RanOut) -> str:
     why = "although there was a query" if event.asked else "and there was no query"
     return (
-        f"the membership of {event.group} aged out: no report for {seconds(event.for_s)} "
-        f"(last one from {event.host} at {moment(event.last_s)}), {why}"
+        f"the membership of {event.group} aged out: no report for {seconds(event.for_s)} (last report from "
+        f"{event.host} at {moment(event.last_s)}), {why}"
     )
 
 
@@ -141,7 +145,7 @@ def _data(event: DataBegan) -> str:
     if event.here:
         return f"{event.source}{_HERE} sends to {event.group}{port}"
     flooded = ", which this host has not joined" if event.asked is False else ""
-    return f"data for {event.group}{port} from {event.source}{flooded}"
+    return f"received data for {event.group}{port} from {event.source}{flooded}"
 
 
 def _some(things: tuple[Address, ...] | tuple[str, ...], shown: int = _SHOWN_HOSTS) -> str:
@@ -185,7 +189,7 @@ def _lines(summary: Summary) -> Iterator[str]:
     groups = [_group(group) for group in summary.groups if not of_the_link(group.group)]
     if local := len(summary.groups) - len(groups):
         groups.append(f"and {local} link-local group{'' if local == 1 else 's'}")
-    yield from _part("members heard:", groups)
+    yield from _part("reported groups:", groups)
     own = [] if summary.own is None else [_own(one, summary) for one in summary.own]
     yield from _part("joined by this host:", own)
     yield from _part("flooded, not joined by this host:", [_stream(one) for one in summary.flooded])
@@ -203,7 +207,7 @@ def _part(title: str, lines: list[str]) -> Iterator[str]:
         yield title
         yield from (f"    {line}" for line in lines[:_SHOWN_LINES])
         if len(lines) > _SHOWN_LINES:
-            yield f"    and {len(lines) - _SHOWN_LINES} more; --json has them"
+            yield f"    and {len(lines) - _SHOWN_LINES} more; use --json for the full list"
 
 
 def _frames(count: int) -> str:
@@ -215,12 +219,12 @@ def _network(network: HeardNetwork, listened_s: float) -> Iterator[str]:
     if network.silent_s is None:
         hint = ""
         if listened_s < QUERY_INTERVAL_S:
-            usual = f"by default there is a query every {seconds(QUERY_INTERVAL_S)}"
-            hint = f" ({usual}: listen longer to be sure)"
-        yield f"{name}: no querier heard for {seconds(listened_s)}{hint}"
+            usual = f"the default query interval is {seconds(QUERY_INTERVAL_S)}"
+            hint = f" ({usual}, so listen for longer to be sure)"
+        yield f"{name}: no querier seen for {seconds(listened_s)}{hint}"
     elif network.lost:
         last = moment(listened_s - network.silent_s)
-        yield f"{name}: no querier heard for {seconds(network.silent_s)}, since the last query at {last}"
+        yield f"{name}: no querier seen for {seconds(network.silent_s)} (last query at {last})"
     for querier in network.queriers:
         yield f"{name}: {_querier(querier)}"
         yield from (f"    {line}" for line in _about(querier, network))
@@ -256,16 +260,16 @@ def _about(querier: HeardQuerier, network: HeardNetwork) -> Iterator[str]:
         says.append(f"{querier.specific} group-specific quer{'y' if querier.specific == 1 else 'ies'}")
     yield ", ".join(says)
     if querier.other_macs:
-        others = f"{querier.other_macs} of its queries came from other MAC addresses"
-        yield f"{others}: do two devices use its address?"
+        others = f"{querier.other_macs} of this querier's queries came from other MAC addresses"
+        yield f"{others}: do two devices use the same IP address?"
     if len(querier.versions) > 1:
-        yield "its queries have more than one version: do two devices use its address?"
+        yield "this querier's queries have different versions: do two devices use the same IP address?"
     if querier.address.is_unspecified:
-        yield "it has no address: some switches and hosts ignore such queries"
+        yield "this querier has no IP address, so some switches and hosts ignore its queries"
     if querier.longest_gap_s is not None and querier.longest_gap_s > network.other_querier_s:
         yield (
-            f"it sent no query for {seconds(querier.longest_gap_s)}; other queriers consider it gone "
-            f"after {seconds(network.other_querier_s)}"
+            f"it sent no query for {seconds(querier.longest_gap_s)}, but other queriers time it out after "
+            f"{seconds(network.other_querier_s)}"
         )
     for fault in querier.faults:
         yield f"its query {fault}"
@@ -276,11 +280,12 @@ def _contest(network: HeardNetwork) -> Iterator[str]:
     queriers = [querier for querier in network.queriers if querier.general]
     for querier in queriers:
         if querier.wins and len(queriers) > 1:
-            yield f"{querier.address} wins the election: it has the lowest address"
+            yield f"{querier.address} wins the querier election because it has the lowest address"
         if querier.asked_after_losing > 1:
             yield (
                 f"{querier.address} sent {querier.asked_after_losing} more queries although another querier "
-                "has a lower address: it does not receive those queries, or takes no part in the election"
+                "has a lower address: either it does not receive that querier's queries, or it does not "
+                "take part in the election"
             )
     versions = {querier.address: querier.versions for querier in queriers}
     if len(set(versions.values())) > 1:
@@ -318,7 +323,13 @@ def _own(own: OwnMembership, summary: Summary) -> str:
         if querier.general
     ]
     due = any(one.moments_s[0] + (one.max_response_s or 0.0) < summary.listened_s for one in queriers)
-    why = "although there was a query" if due else "none is due yet" if queriers else "there was no query"
+    why = (
+        "although there was a query"
+        if due
+        else "but none is due yet"
+        if queriers
+        else "and there was no query"
+    )
     return f"{own.group}: no report in {seconds(summary.listened_s)}, {why}"
 
 
@@ -330,7 +341,7 @@ def _stream(stream: HeardStream) -> str:
     words = [f"{stream.group}{port} from {stream.source}{vlan(stream.vlans)}: {counts}"]
     words.append(f"from {moment(stream.first_s)} to {moment(stream.last_s)}")
     if stream.pruned and not stream.reported and not stream.asked:
-        words.append("no host has reported it")
+        words.append("no host has reported this group")
     return ", ".join(words)
 
 
@@ -345,4 +356,6 @@ def _router(router: HeardRouter) -> str:
 
 def _hold_time(hold_time_s: float) -> str:
     """Format a hold time. A router that is shutting down sends 0 (RFC 7761 section 4.9.2)."""
-    return f"hold time {seconds(hold_time_s)}" if hold_time_s else "hold time 0 s, it is shutting down"
+    return (
+        f"hold time {seconds(hold_time_s)}" if hold_time_s else "hold time 0 s (the router is shutting down)"
+    )

@@ -245,11 +245,20 @@ class Listener:
     def _lacking(self) -> tuple[Lacking, ...]:
         queries = sum(network.refused for network in self._networks.values())
         counts = (
-            (self._networks.refused, "of more VLANs than are kept"),
-            (queries, "with queries of more queriers than are kept"),
-            (self._members.refused, "with reports of more groups or hosts than are kept"),
-            (self._streams.refused, "of data of more streams than are kept"),
-            (self._routers.refused, "with PIM hellos of more routers than are kept"),
-            (self._other_damage, "damaged in more ways than are kept"),
+            (self._networks.refused, "ignored because the limit on tracked VLANs was reached"),
+            (queries, "with queries ignored because the limit on tracked queriers was reached"),
+            (
+                self._members.refused,
+                "with reports ignored because the limit on tracked groups or hosts was reached",
+            ),
+            (self._streams.refused, "of data ignored because the limit on tracked streams was reached"),
+            (
+                self._routers.refused,
+                "with PIM hellos ignored because the limit on tracked routers was reached",
+            ),
+            (
+                self._other_damage,
+                "with errors not listed because the limit on distinct error types was reached",
+            ),
         )
         return tuple(Lacking(count=count, what=what) for count, what in counts if count)

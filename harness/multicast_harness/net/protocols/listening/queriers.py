@@ -146,7 +146,7 @@ class Queriers:
             )
         before = self._believed
         self._election.expire(due_s)
-        return events + self._changed(before, due_s, "it has sent no query for too long")
+        return events + self._changed(before, due_s, "its queries stopped and the querier timeout expired")
 
     @property
     def _believed(self) -> Address | None:
@@ -191,7 +191,7 @@ class Queriers:
         if querier is not None and before is not None and not self._election.accepts(source, now):
             querier.queries_after_losing += 1
         self._election.hear(source, "", now)
-        return self._changed(before, now, f"a query came from {source}")
+        return self._changed(before, now, f"a query was received from {source}")
 
     def _changed(self, before: Address | None, now: float, why: str) -> list[Event]:
         after = self._believed

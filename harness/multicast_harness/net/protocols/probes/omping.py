@@ -188,7 +188,7 @@ class Omping:
         if error in self._refusals or self._phase is _Phase.OVER:
             return ()
         self._refusals.add(error)
-        hint = " (a firewall rule of this host?)" if error == errno.EPERM else ""
+        hint = " (blocked by a firewall rule on this host?)" if error == errno.EPERM else ""
         return (Say(text=f"omping: Send message error: {linux_error(error)[1]}{hint}", error=True),)
 
     def tick(self, now: float) -> list[Effect] | tuple[Effect, ...]:
@@ -302,7 +302,7 @@ class Omping:
             effects.append(Asked(peer=remote.address, sequence=remote.sequence))
 
     def _query(self, remote: Remote, now: float) -> bytes:
-        assert remote.session is not None, "a peer gets queries when it has given a session"
+        assert remote.session is not None, "a peer is queried only after it has granted a session"
         return omping.query(
             remote.client_id, remote.sequence, self._stamp_us(now), self._group, remote.session
         )

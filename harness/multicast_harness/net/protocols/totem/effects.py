@@ -9,11 +9,14 @@ from multicast_harness.net.wire.totem import Message, RingId
 
 
 class Why(Enum):
-    """The reason why a node abandons its ring to form a new one. Each value is worded to follow "because"."""
+    """The reason why a node abandons its ring to form a new one.
+
+    The values are stored in run.jsonl and read back, so they must not change.
+    """
 
     STARTED = "it has just started"
     CONSENSUS_EXPIRED = "not everybody agreed in time"
-    TOKEN_LOST = "the token did not come"  # noqa: S105  no password
+    TOKEN_LOST = "the token did not come"  # noqa: S105  not a password
     TOKEN_LOST_WHILE_FORMING = "the token of the new ring did not come"  # noqa: S105
     FAILED_TO_RECEIVE = "it misses messages that the others have"
     FOREIGN_MESSAGE = "a message of another ring came"

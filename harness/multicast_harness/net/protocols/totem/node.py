@@ -66,7 +66,7 @@ class State(Enum):
 class _Timer(Enum):
     JOIN = "join"
     CONSENSUS = "consensus"
-    TOKEN = "token"  # noqa: S105  no password
+    TOKEN = "token"  # noqa: S105  not a password
     RETRANSMIT = "retransmit"
     HOLD = "hold"
     MERGE = "merge"

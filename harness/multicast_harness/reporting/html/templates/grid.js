@@ -3,9 +3,9 @@
   const packed = JSON.parse(document.getElementById("data").textContent).details;
   let details;
 
-  /* What did not pass, unpacked when the first of it is opened. */
-  async function unpacked() {
-    const bytes = Uint8Array.from(atob(packed), (sign) => sign.charCodeAt(0));
+  /* Decompress the details of the runs that did not pass. Called when the first row is expanded. */
+  async function unpackDetails() {
+    const bytes = Uint8Array.from(atob(packed), (character) => character.charCodeAt(0));
     const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate"));
     return JSON.parse(await new Response(stream).text());
   }
@@ -21,15 +21,15 @@
     if (several) put(place, "h3", result.backend);
     for (const finding of result.findings) {
       put(place, "h3", finding.text);
-      put(place, "p", `Expected: ${finding.expected}. Seen: ${finding.got}.`);
+      put(place, "p", `Expected: ${finding.expected}. Got: ${finding.got}.`);
       if (finding.why) put(place, "p", `Why it matters: ${finding.why}`);
       if (finding.evidence.length) put(place, "pre", finding.evidence.join("\n"));
     }
     if (!result.findings.length) put(place, "p", result.reason);
     for (const note of result.notes) put(place, "p", note);
-    for (const [what, command] of [["All of this run as a page:", result.whole], ["The same again:", result.again]]) {
+    for (const [label, command] of [["To generate the full report for this run:", result.whole], ["To repeat this run:", result.again]]) {
       if (!command) continue;
-      put(place, "p", what).className = "quiet";
+      put(place, "p", label).className = "quiet";
       put(place, "pre", command);
     }
   }
@@ -49,10 +49,10 @@
     below.append(place);
     row.after(below);
     if (typeof DecompressionStream === "undefined") {
-      put(place, "p", "This browser is too old to unpack the details: Firefox 113, Chrome 80, Safari 16.4 can.");
+      put(place, "p", "This browser is too old to show the details. Use Firefox 113, Chrome 80, Safari 16.4 or later.");
       return;
     }
-    details ??= unpacked();
+    details ??= unpackDetails();
     const results = (await details)[Number(button.dataset.row)];
     for (const result of results) show(place, result, results.length > 1);
   }

@@ -1,10 +1,10 @@
 "use strict";
-// Shows the runs of a page at the moment of its slider. Texts are set as text, never as markup.
+// Shows each run on the page at the time selected with the slider. Strings are inserted as text, never as markup.
 (() => {
   const SVG = "http://www.w3.org/2000/svg";
-  const MOST_IN_TABLE = 24;  // of more senders or receivers the matrix is drawn
-  const MOST_LATEST = 6;
-  const HEARD = { "#": ["all", "✓", "everything"], "+": ["some", "½", "some"], ".": ["nothing", "✗", "nothing"] };
+  const MAX_TABLE_SIZE = 24;  // with more senders or receivers, the matrix is drawn on a canvas
+  const MAX_LATEST_EVENTS = 6;
+  const RECEPTION = { "#": ["all", "✓", "all datagrams"], "+": ["some", "½", "some datagrams"], ".": ["nothing", "✗", "no datagrams"] };
   const data = JSON.parse(document.getElementById("data").textContent);
   const slider = document.getElementById("moment");
   const byNumber = new Intl.Collator("en", { numeric: true }).compare;
@@ -18,7 +18,7 @@
     return found;
   }
 
-  function drawn(name, parent, attributes, text = "") {
+  function svgElement(name, parent, attributes, text = "") {
     const found = document.createElementNS(SVG, name);
     for (const [key, value] of Object.entries(attributes)) found.setAttribute(key, value);
     found.textContent = text;
@@ -26,12 +26,12 @@
     return found;
   }
 
-  /** A small box with a word in it, which can change its word and its look. Its middle is at x, or its right edge. */
-  function sign(parent, x, y, round, toTheLeft = false) {
-    const group = drawn("g", parent, {});
-    const title = drawn("title", group, {});
-    const shape = round ? drawn("circle", group, { cx: x, cy: y, r: 8 }) : drawn("rect", group, { y: y - 7.5, height: 15, rx: 4 });
-    const word = drawn("text", group, { x, y: y + 3.5 });
+  /** Create a badge, centred on x or ending at x, and return a function that sets its text and style. */
+  function badge(parent, x, y, round, toTheLeft = false) {
+    const group = svgElement("g", parent, {});
+    const title = svgElement("title", group, {});
+    const shape = round ? svgElement("circle", group, { cx: x, cy: y, r: 8 }) : svgElement("rect", group, { y: y - 7.5, height: 15, rx: 4 });
+    const word = svgElement("text", group, { x, y: y + 3.5 });
     return (kind, text, meaning = "") => {
       group.setAttribute("class", kind);
       group.setAttribute("visibility", text ? "visible" : "hidden");
@@ -47,9 +47,9 @@
     };
   }
 
-  function together(signs) {
-    const heard = new Set(signs.filter((one) => one in HEARD));
-    return heard.size > 1 ? "+" : [...heard][0];
+  function combinedReception(signs) {
+    const reception = new Set(signs.filter((sign) => sign in RECEPTION));
+    return reception.size > 1 ? "+" : [...reception][0];
   }
 
   class Run {
@@ -68,24 +68,24 @@
       if (this.button) this.button.style.left = `${this.button.dataset.x}%`;
     }
 
-    /** Put the signs that will change into the picture. */
+    /** Add the badges that change over time to the diagram. */
     prepare() {
       const network = this.find(".network");
-      // Small networks are enlarged; large ones may be wider than the screen and are then moved.
+      // Small networks are enlarged; large networks may be wider than the screen and then scroll.
       const { width } = network.viewBox.baseVal;
       network.style.width = `${width * 1.5}px`;
       network.style.minWidth = `${Math.min(width, Math.max(320, width * 0.6))}px`;
-      const over = drawn("g", network, {});
-      // The cable from above comes to the middle of a switch, with signs on its left and a label on its right.
-      this.ears = this.run.boxes.map(({ kind, at: [x, y, width] }) =>
-        kind === "node" ? sign(over, x + width - 2, y + 2, true) : sign(over, x + width / 2 - 24, y - 6, false, true));
+      const over = svgElement("g", network, {});
+      // The uplink enters at the middle of a switch, with badges on its left and a label on its right.
+      this.badges = this.run.boxes.map(({ kind, at: [x, y, width] }) =>
+        kind === "node" ? badge(over, x + width - 2, y + 2, true) : badge(over, x + width / 2 - 24, y - 6, false, true));
       this.ports = [];
       for (const { upper, lower, tip: [x, y, dx, dy] } of this.run.lines) {
         let away = 10;
         for (const ends of [lower, upper]) {
           if (!ends.length) continue;
-          // Beside the cable, where its label is not.
-          this.ports.push([ends, sign(over, x + dx * away - (dy ? 12 : 0), y + dy * away + (dx ? 11 : 0), false)]);
+          // Place the badge beside the link, on the opposite side from its label.
+          this.ports.push([ends, badge(over, x + dx * away - (dy ? 12 : 0), y + dy * away + (dx ? 11 : 0), false)]);
           away += dx ? 20 : 17;
         }
       }
@@ -105,13 +105,13 @@
 
     senders() {
       this.sender.replaceChildren();
-      element("option", this.sender, "every sender").value = -1;
+      element("option", this.sender, "all senders").value = -1;
       this.now()?.senders.forEach((name, number) => { element("option", this.sender, name).value = number; });
     }
 
     now() { return this.run.streams[this.stream.value]; }
 
-    /** What became of each pattern of datagrams at a moment. */
+    /** Return the reception symbol of each pattern at the given time. */
     signs(at) {
       return this.run.patterns.map((spans) => {
         const last = spans[spans.length - 1];
@@ -126,7 +126,7 @@
       const known = this.run.known.filter(([, , , , from, until]) => from <= at && (at < until || until >= this.run.duration));
       const signs = this.signs(at);
       this.showPorts(known);
-      this.showEars(signs);
+      this.showReceivers(signs);
       this.showMatrix(signs);
       this.showKnown(known);
       this.showLatest(at);
@@ -151,41 +151,41 @@
         if (all.has("member")) set("port member", all.has("router port") ? "M R" : "M", `${where}: member of ${group}`);
         else if (all.has("router port")) set("port router", "R", `${where}: router port`);
         else if (floods) set("port flood", "F", `${where}: ${group} is flooded`);
-        else set("port closed", "–", `${where}: nothing of ${group} leaves here`);
+        else set("port closed", "–", `${where}: ${group} is not forwarded on this port`);
       }
       this.run.boxes.forEach((box, number) => {
         if (box.kind !== "switch") return;
         const querier = box.devices.map((device) => devices.get(device)?.get("querier")).find(Boolean);
-        this.ears[number](querier ? "says" : "says no", querier ? `querier ${querier}` : "no querier");
+        this.badges[number](querier ? "says" : "says no", querier ? `querier ${querier}` : "no querier");
       });
     }
 
-    showEars(signs) {
+    showReceivers(signs) {
       const stream = this.now();
       const chosen = Number(this.sender.value);
-      const ears = new Map();
+      const receptions = new Map();
       const counts = { "#": 0, "+": 0, ".": 0 };
       stream?.receivers.forEach((name, column) => {
         const row = stream.cells.map((cells, sender) =>
           chosen >= 0 && sender !== chosen || cells[column] < 0 ? " " : signs[cells[column]]);
-        const heard = together(row);
-        if (!heard) return;
-        ears.set(name, heard);
-        counts[heard] += 1;
+        const reception = combinedReception(row);
+        if (!reception) return;
+        receptions.set(name, reception);
+        counts[reception] += 1;
       });
       this.run.boxes.forEach((box, number) => {
         if (box.kind === "switch") return;
-        const own = box.devices.filter((device) => ears.has(device));
-        const heard = together(own.map((device) => ears.get(device)));
+        const own = box.devices.filter((device) => receptions.has(device));
+        const reception = combinedReception(own.map((device) => receptions.get(device)));
         const sends = chosen >= 0 && box.devices.includes(stream.senders[chosen]);
-        if (sends) this.ears[number]("ear sends", "▶", "sends");
-        else if (heard) this.ears[number](`ear ${HEARD[heard][0]}`, HEARD[heard][1], `hears ${HEARD[heard][2]}`);
-        else this.ears[number]("ear", "");
+        if (sends) this.badges[number]("ear sends", "▶", "sends");
+        else if (reception) this.badges[number](`ear ${RECEPTION[reception][0]}`, RECEPTION[reception][1], `receives ${RECEPTION[reception][2]}`);
+        else this.badges[number]("ear", "");
       });
       const parts = Object.entries(counts).filter(([, count]) => count)
-        .map(([heard, count]) => `${count} ${count === 1 ? "hears" : "hear"} ${HEARD[heard][2]}`);
+        .map(([reception, count]) => `${count} ${count === 1 ? "receives" : "receive"} ${RECEPTION[reception][2]}`);
       this.find(".hearing").textContent = parts.length
-        ? `Of ${ears.size} receivers ${parts.join(", ")}.` : "Nobody listens for anything that is sent at this moment.";
+        ? `Of ${receptions.size} receivers, ${parts.join(", ")}.` : "No receiver is a member of a group with traffic at this time.";
     }
 
     showMatrix(signs) {
@@ -193,7 +193,7 @@
       const stream = this.now();
       place.replaceChildren();
       if (!stream) return;
-      if (Math.max(stream.senders.length, stream.receivers.length) > MOST_IN_TABLE) this.drawMatrix(place, stream, signs);
+      if (Math.max(stream.senders.length, stream.receivers.length) > MAX_TABLE_SIZE) this.drawMatrix(place, stream, signs);
       else this.writeMatrix(place, stream, signs);
     }
 
@@ -212,7 +212,7 @@
         const line = element("tr", body);
         element("th", line, sender).scope = "row";
         receivers.forEach((receiver, column) => {
-          const [kind, text, words] = HEARD[cells[row][column] < 0 ? " " : signs[cells[row][column]]] ?? ["", "", "not judged"];
+          const [kind, text, words] = RECEPTION[cells[row][column] < 0 ? " " : signs[cells[row][column]]] ?? ["", "", "not evaluated"];
           const cell = element("td", line, text, kind);
           cell.title = `${sender} → ${receiver}: ${words}`;
           if (wrong && wrong.sender === sender && wrong.receiver === receiver) cell.classList.add("first");
@@ -226,29 +226,29 @@
       canvas.width = size * receivers.length;
       canvas.height = size * senders.length;
       canvas.setAttribute("role", "img");
-      canvas.setAttribute("aria-label", `${senders.length} senders, one a row, and ${receivers.length} receivers, one a column`);
+      canvas.setAttribute("aria-label", `${senders.length} senders in rows and ${receivers.length} receivers in columns`);
       const style = getComputedStyle(document.documentElement);
       const pen = canvas.getContext("2d");
-      for (const [heard, colour] of [["#", "--good-soft"], ["+", "--open"], [".", "--bad"]]) {
+      for (const [reception, colour] of [["#", "--good-soft"], ["+", "--open"], [".", "--bad"]]) {
         pen.fillStyle = style.getPropertyValue(colour);
         cells.forEach((row, y) => row.forEach((cell, x) => {
-          if (cell >= 0 && signs[cell] === heard) pen.fillRect(x * size, y * size, size, size);
+          if (cell >= 0 && signs[cell] === reception) pen.fillRect(x * size, y * size, size, size);
         }));
       }
       canvas.addEventListener("pointermove", (event) => {
         const box = canvas.getBoundingClientRect();
         const row = Math.floor((event.clientY - box.top) / box.height * senders.length);
         const column = Math.floor((event.clientX - box.left) / box.width * receivers.length);
-        const words = HEARD[signs[cells[row]?.[column]]]?.[2] ?? "not judged";
+        const words = RECEPTION[signs[cells[row]?.[column]]]?.[2] ?? "not evaluated";
         canvas.title = `${senders[row]} → ${receivers[column]}: ${words}`;
       });
       const legend = element("ul", place, "", "legend small");
-      for (const [kind, text] of [["all", "hears everything"], ["drawn-some", "some"], ["drawn-nothing", "nothing"]]) {
+      for (const [kind, text] of [["all", "receives all datagrams"], ["drawn-some", "receives some"], ["drawn-nothing", "receives none"]]) {
         const item = element("li", legend);
         element("i", item, "", `swatch ${kind}`);
         item.append(text);
       }
-      element("li", legend, "a row for each sender, a column for each receiver");
+      element("li", legend, "senders in rows, receivers in columns");
     }
 
     showKnown(known) {
@@ -263,8 +263,8 @@
       const body = element("tbody", table);
       for (const device of this.run.boxes.filter(({ kind }) => kind === "switch").flatMap(({ devices }) => devices)) {
         const own = known.filter(([name]) => name === device);
-        const list = (fact, index) => own.filter((one) => one[1] === fact && (fact !== "member" || !group || one[3] === group))
-          .map((one) => one[index]).filter(Boolean);
+        const list = (fact, index) => own.filter((entry) => entry[1] === fact && (fact !== "member" || !group || entry[3] === group))
+          .map((entry) => entry[index]).filter(Boolean);
         const line = element("tr", body);
         element("th", line, device).scope = "row";
         for (const names of [list("querier", 3), list("router port", 2), list("member", 2)]) {
@@ -279,7 +279,7 @@
       const list = this.find(".latest");
       list.replaceChildren();
       const until = this.run.events.findLastIndex(([moment]) => moment <= at + 0.0005);
-      for (let number = until; number >= 0 && number > until - MOST_LATEST; number -= 1) {
+      for (let number = until; number >= 0 && number > until - MAX_LATEST_EVENTS; number -= 1) {
         const [moment, lane, text] = this.run.events[number];
         const item = element("li", list);
         element("time", item, seconds(moment));
@@ -287,8 +287,8 @@
       }
     }
 
-    /** Light up the way of the first wrong datagram, or no longer. */
-    light(on) {
+    /** Turn highlighting on or off for the path of the first datagram with an unexpected result. */
+    highlight(on) {
       const wrong = this.run.wrong;
       if (!wrong) return;
       const { way } = wrong;
@@ -327,8 +327,8 @@
     show();
   }
 
-  function light(on) {
-    for (const run of runs) run.light(on && run === failed);
+  function highlight(on) {
+    for (const run of runs) run.highlight(on && run === failed);
     wrong?.setAttribute("aria-pressed", on);
     if (on) go(failed.run.wrong.at);
   }
@@ -340,7 +340,7 @@
   }
 
   const lit = () => wrong.getAttribute("aria-pressed") === "true" && Number(slider.value) === failed.run.wrong.at;
-  const toggle = () => light(!lit());
+  const toggle = () => highlight(!lit());
   const keys = { n: () => step(true), p: () => step(false), f: () => wrong && toggle() };
   slider.addEventListener("input", show);
   document.getElementById("next").addEventListener("click", keys.n);
@@ -368,10 +368,10 @@
       const mark = event.target.closest("[data-event]");
       if (!mark || mark.querySelector("title")) return;
       const [at, , text] = run.run.events[mark.dataset.event];
-      drawn("title", mark, {}, `${seconds(at)}: ${text}`);
+      svgElement("title", mark, {}, `${seconds(at)}: ${text}`);
     });
   }
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", show);
-  if (failed) light(true);
+  if (failed) highlight(true);
   else show();
 })();

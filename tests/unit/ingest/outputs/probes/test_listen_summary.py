@@ -1,4 +1,4 @@
-"""The summary of ``mcast listen``, read back: as it is printed today, and as version 0.1.0 printed it."""
+"""The summary of ``mcast listen``, read back: in the current wording and in that of earlier versions."""
 
 import struct
 from dataclasses import replace
@@ -23,6 +23,29 @@ from multicast_harness.net.wire.membership import Query, Report
 
 GROUP, SILENT = ip_address("239.192.3.20"), ip_address("239.192.3.21")
 OF_0_1_0 = (Path(__file__).parents[1] / "samples" / "listened-of-0.1.0.txt").read_text(encoding="utf-8")
+WITH_HEARD = """\
+eth0: listened for 130 s
+IGMP: querier 10.0.0.254 sent queries at 1.0 s, 126.0 s (IGMP v2, every 125 s)
+    MAC 02:00:00:00:00:fe, max response time 10 s
+MLD: no querier heard for 130 s
+members heard:
+    239.192.3.20: 10.0.0.1 (v2, here, last at 2.0 s), 10.0.0.2 (v2, last at 3.0 s)
+joined by this host:
+    239.192.3.20: reported once, last at 2.0 s
+    239.192.3.21: no report in 130 s, although there was a query
+flooded, not joined by this host:
+    239.192.9.9 port 5405 from 10.0.0.5: 2 packets, from 5.0 s to 6.0 s, no host has reported it
+data:
+    239.192.3.20 port 5405 from 10.0.0.5: 1 packet, from 4.0 s to 4.0 s
+data for link-local groups:
+    224.0.0.251 port 5353 from 10.0.0.5: 1 packet, from 7.0 s to 7.0 s
+PIM routers:
+    10.0.0.254: 1 hello, hold time 105 s
+causes that fit, if multicast is lost or flooded:
+    snooping is off: multicast goes to every port: datagrams for 239.192.9.9 arrived
+        fix: nothing is broken; if the load matters, turn on snooping together with a querier
+"""
+"""The same summary in the wording that followed 0.1.0."""
 
 
 def message(content, source, mac=b"\2\0\0\0\0\1"):
@@ -85,3 +108,21 @@ def test_old_and_new_words_give_the_same_facts(of_today):
         GroupArrived(group=str(GROUP), source="10.0.0.5", datagrams=1, interface="eth0"),
         GroupArrived(group="224.0.0.251", source="10.0.0.5", datagrams=1, interface="eth0"),
     ]
+
+
+def test_the_previous_wording_gives_the_same_facts(of_today):
+    assert "no querier seen for 130 s" in of_today
+    assert "reported groups:" in of_today
+    assert facts(WITH_HEARD) == facts(of_today)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "IGMP: no querier heard for 597 s, since the last query at 3.0 s",
+        "IGMP: no querier seen for 597 s (last query at 3.0 s)",
+    ],
+)
+def test_a_querier_that_stopped_is_recognised_in_both_wordings(line):
+    expected = NoQuerier(where="eth0", family=Family.IGMP, heard_for_s=597.0)
+    assert facts(f"eth0: listened for 600 s\n{line}\n") == [expected]

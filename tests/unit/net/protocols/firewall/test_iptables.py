@@ -141,10 +141,19 @@ def test_untracked_is_what_raw_says():
         ("-A INPUT -p udp -m limit --limit 5/min -j ACCEPT", 'cannot evaluate "-m limit"'),
         ("-t nat -A POSTROUTING -j MASQUERADE", 'cannot evaluate "-j MASQUERADE"'),
         ("-A INPUT --dport 5405 -j DROP", 'cannot evaluate "--dport"'),
-        ("-A INPUT -j NOWHERE", "finds no chain NOWHERE"),
-        ("-A OUTPUT -i eth0 -j DROP", "finds an interface that OUTPUT does not know"),
-        ("-D INPUT -j DROP", "finds no such rule to delete"),
-        ("-t filters -A INPUT -j DROP", "finds no table filters"),
+        ("-A INPUT -j NOWHERE", 'cannot apply "iptables -A INPUT -j NOWHERE": chain NOWHERE does not exist'),
+        (
+            "-A OUTPUT -i eth0 -j DROP",
+            (
+                'cannot apply "iptables -A OUTPUT -i eth0 -j DROP": '
+                "the interface option is not valid in chain OUTPUT"
+            ),
+        ),
+        ("-D INPUT -j DROP", 'cannot apply "iptables -D INPUT -j DROP": there is no matching rule to delete'),
+        (
+            "-t filters -A INPUT -j DROP",
+            'cannot apply "iptables -t filters -A INPUT -j DROP": table filters does not exist',
+        ),
     ],
 )
 def test_what_cannot_be_evaluated_is_named(rule, problem):

@@ -1,5 +1,6 @@
 """nft without a kernel: what its texts make of a host's tables, what is ruled, what is refused."""
 
+import re
 from ipaddress import ip_address, ip_interface
 
 import pytest
@@ -96,23 +97,29 @@ def test_later_elements_of_a_set_count():
         (base("udp dport 5405 & 1 == 1 drop"), 'cannot evaluate "&"'),
         (base("udp dport nonsense drop"), 'cannot evaluate "nonsense"'),
         (base("udp dport vmap @decisions"), 'cannot evaluate "vmap @"'),
-        (base("jump nowhere"), "finds no chain nowhere"),
-        (base("udp dport @nothing drop"), "finds no set @nothing"),
-        (base("udp dport $NOTHING drop"), 'finds no definition of "$NOTHING"'),
-        ("add rule inet absent c drop", "finds no table inet absent"),
-        ("table inet f { chain c { drop;", "finds no end to nft's ruleset"),
+        (base("jump nowhere"), "cannot apply .*: chain nowhere does not exist"),
+        (base("udp dport @nothing drop"), "cannot apply .*: set @nothing does not exist"),
+        (
+            base("udp dport $NOTHING drop"),
+            r'cannot parse the nft ruleset: variable "\$NOTHING" is not defined',
+        ),
+        ("add rule inet absent c drop", "cannot apply .*: table inet absent does not exist"),
+        ("table inet f { chain c { drop;", "cannot parse the nft ruleset: a brace is not closed"),
         (
             "table netdev f { chain c { type filter hook ingress device eth0 priority 0; } }",
             "cannot evaluate",
         ),
-        ("table ip f { chain c { ip6 daddr ff02::1 drop; } }", "finds another family than its table has"),
-        ("table ip f { chain c { jump c; } }", "finds a jump back to itself"),
+        (
+            "table ip f { chain c { ip6 daddr ff02::1 drop; } }",
+            "cannot apply .*: the rule's address family differs from the table's",
+        ),
+        ("table ip f { chain c { jump c; } }", "cannot apply .*: the jump creates a loop"),
     ],
 )
 def test_what_cannot_be_evaluated_is_named(text, problem):
     found = problems(read_rules("nft", text))
     assert found
-    assert found[0].startswith(problem)
+    assert re.match(problem, found[0])
 
 
 @pytest.mark.parametrize(
