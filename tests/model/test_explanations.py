@@ -1,4 +1,6 @@
-"""Every shipped scenario, predicted: the walk over hops comes to what was seen, and gives a reason."""
+"""For every shipped scenario, the traced path agrees with the predicted deliveries and gives a reason."""
+
+import re
 
 import pytest
 from multicast_harness.analysis.explanation import HopKind, explain
@@ -9,10 +11,11 @@ from shipped import by_file, records
 
 WITH_STREAMS = by_file(lambda file: file.stem.removesuffix(".scenario"), lambda plan: bool(plan.streams))
 MOST_SENDERS, MOST_RECEIVERS, MOMENTS = 2, 5, 8
+NOT_JOINED = re.compile("never joins |does not join |left |has not joined ")
 
 
 def cases(plan):
-    """Some pairs of every stream, at moments all over the run."""
+    """Yield a sample of sender-receiver pairs of every stream, at times spread over the run."""
     hosts = [host.name for host in plan.hosts]
     for stream in plan.streams:
         for sender in stream.senders[:MOST_SENDERS]:
@@ -30,7 +33,7 @@ def test_the_walk_agrees_with_what_was_seen(plans):
             found = explain(history, stream, sender, receiver, at_s)
             where = f"{plan.name} {sender} -> {receiver} {stream.name} at {at_s} s: {found.summary}"
             if found.delivered is not None and all(hop.passes is not None for hop in found.hops):
-                wants = "is no member" not in found.hops[-1].why
+                wants = not NOT_JOINED.match(found.hops[-1].why)
                 stops = [hop for hop in found.hops if not hop.passes]
                 stops = [hop for hop in stops if wants or hop.kind is not HopKind.RECEIVER]
                 assert found.delivered is not bool(stops), where
@@ -38,11 +41,12 @@ def test_the_walk_agrees_with_what_was_seen(plans):
             stop = found.stopped_at
             if stop is not None and stop.kind is HopKind.SWITCH:
                 assert stop.because, where
-        assert compared, f"{plan.name}: the records say of no case what became of it"
+            assert found.summary.endswith("."), where
+        assert compared, f"{plan.name}: no sampled datagram has an observed outcome"
 
 
 def test_what_is_lost_while_something_changes_is_explained_by_the_next(tmp_path):
-    """The datagram of second 10 is on its way when its cable goes down."""
+    """The datagram sent at 10 s is in flight when its link goes down."""
     plan = plan_of(
         tmp_path,
         """
@@ -64,4 +68,4 @@ def test_what_is_lost_while_something_changes_is_explained_by_the_next(tmp_path)
     (verdict,) = judge(plan, records_of(plan))
     assert verdict.first_wrong is not None
     assert verdict.first_wrong.at_s == 10.0
-    assert "is down" in verdict.cause
+    assert "has been down" in verdict.cause

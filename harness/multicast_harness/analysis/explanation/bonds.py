@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.observations.phrases import moment
 from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness.net.protocols.link_aggregation import datagram_headers
@@ -35,7 +36,7 @@ def carries_since(bond: str, interface: str, steps: Iterable[Step]) -> str:
     if last is None:
         return ""
     since = f"since {moment(last.at_s)} (line {last.action.line})"
-    return f"{owner_of(bond)} sends and receives by {interface} {since}"
+    return f"the bond on {owner_of(bond)} has been using {interface} {since}"
 
 
 def changed_over(host: str, steps: Iterable[Step]) -> tuple[float, str] | None:
@@ -48,8 +49,11 @@ def changed_over(host: str, steps: Iterable[Step]) -> tuple[float, str] | None:
         step.action.kind is ActionKind.REPORT_AGAIN and step.action.target == host and step.at_s >= last.at_s
         for step in done
     )
-    silent = "" if reported else f", and {host} did not report its memberships then (resend_igmp: 0)"
-    return last.at_s, f"it is behind this port only since {last}{silent}"
+    silent = "" if reported else " without resending its membership reports (resend_igmp: 0)"
+    return last.at_s, root_cause(
+        f"the bond on {host} failed over at {last.when}{silent}",
+        statement=f"the bond on {host} failed over at {moment(last.at_s)}{silent}",
+    )
 
 
 def _last_change(bond: str, steps: Iterable[Step]) -> Step | None:

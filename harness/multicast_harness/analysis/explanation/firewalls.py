@@ -10,6 +10,7 @@ import re
 from dataclasses import replace
 from ipaddress import IPv4Interface, IPv6Address, IPv6Interface, ip_address
 
+from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation.subject import Case
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.firewall.frames import datagram_of
@@ -99,7 +100,11 @@ def quoted(host: PlanHost) -> str:
         return ""
     dropping = [one for one in host.firewall if _DROPS.search(f"{one} {one.text}")]
     found = dropping or host.firewall
-    rules = [f"`{one}`" if not one.text else f"a ruleset of {one.tool}" for one in found]
+    rules = [f"`{one}`" if not one.text else f"a ruleset for {one.tool}" for one in found]
     rest = len(rules) - _MOST_QUOTED
     more = f" and {rest} more" if rest > 0 else ""
-    return f"{host.name} has a firewall of its own: {', '.join(rules[:_MOST_QUOTED])}{more}"
+    listed = f"{', '.join(rules[:_MOST_QUOTED])}{more}"
+    return root_cause(
+        f"{host.name} has firewall rules that could not be evaluated: {listed}",
+        statement=f"the firewall on {host.name} is a possible cause, but its rules could not be evaluated",
+    )

@@ -10,11 +10,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._reasons import consequence, root_cause
 from multicast_harness.analysis.explanation.bonds import changed_over
-from multicast_harness.analysis.explanation.hosts import reports_nothing, unanswered
+from multicast_harness.analysis.explanation.hosts import _answer_delay, reports_nothing, unanswered
 from multicast_harness.analysis.explanation.network_state import Step
 from multicast_harness.analysis.explanation.queriers import (
     forgery_of,
+    ignores_any_source,
     lost_queries,
     no_query_ever,
     no_query_since,
@@ -25,9 +27,9 @@ from multicast_harness.analysis.explanation.receiver_groups import not_reported
 from multicast_harness.analysis.explanation.reports import kept_back, lost_reports, report_path
 from multicast_harness.analysis.explanation.subject import Case
 from multicast_harness.analysis.explanation.versions import unread_reports
-from multicast_harness.analysis.observations.causes import after_colon, in_brackets
+from multicast_harness.analysis.observations.causes import in_brackets
 from multicast_harness.analysis.observations.model import TableLine
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.phrases import count, moment
 from multicast_harness.net.protocols.causes import UNEXPLAINED, CauseKind
 from multicast_harness.net.protocols.dialect import source_specific
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
@@ -44,7 +46,7 @@ _OPENING = frozenset({ActionKind.LINK_UP, ActionKind.RESTORE, ActionKind.REPAIR}
 def no_member(case: Case, switch: str, port: str) -> Iterator[str]:
     """Explain why a port is not a member port for the case's group."""
     if why := not_reported(case):
-        yield why
+        yield root_cause(why)
         return
     line = case.last_member_line(switch, port)
     if line is None:
@@ -53,7 +55,7 @@ def no_member(case: Case, switch: str, port: str) -> Iterator[str]:
         yield from _gone(case, switch, line)
 
 
-# --- entries that went --------------------------------------------------------------------------------------
+# --- removed entries ----------------------------------------------------------------------------------------
 
 
 def _gone(case: Case, switch: str, line: TableLine) -> Iterator[str]:
@@ -65,17 +67,25 @@ def _gone(case: Case, switch: str, line: TableLine) -> Iterator[str]:
     elif kind in _UNANSWERED or _may_have_left(case, switch, line):
         yield from _left_without_answer(case, switch, line)
     elif (step := _step_at(case, switch, line)) is not None:
-        yield f"{place} of {switch} was taken out at {moment(line.at_s)}: {step}"
+        yield root_cause(
+            f"{switch} removed port {place} from {case.group} at {moment(line.at_s)}, after {step}"
+        )
         yield from _not_reported_since(case, switch, line.at_s)
     elif config is not None and kind in _AGED | UNEXPLAINED:
         peer, interval_s = case.scene.peer(switch, line.port), config.membership_interval_s
-        whose = f"the last report of {peer}" if case.scene.is_host(peer) else "the last report from there"
-        after = f", {seconds(interval_s)} after {whose}" if interval_s else ""
-        rule = rules.in_brackets(rules.AGEING[case.protocol])
-        yield f"{place} of {switch} aged out at {moment(line.at_s)}{after}{rule}"
+        origin = f"from {peer}" if case.scene.is_host(peer) else "on that port"
+        after = f", {seconds(interval_s)} after the last report {origin}" if interval_s else ""
+        timeout = f" after {seconds(interval_s)}" if interval_s else ""
+        yield consequence(
+            f"the membership of port {place} on {switch} expired at {moment(line.at_s)}{after}",
+            rules.AGEING[case.protocol],
+            statement=f"the group membership of {case.receiver} expired on {switch}{timeout}",
+        )
         yield from _not_renewed(case, switch, line, interval_s)
     else:
-        yield f"{place} of {switch} was taken out at {moment(line.at_s)}{after_colon(line.cause)}"
+        yield root_cause(
+            f"{switch} removed port {place} from {case.group} at {moment(line.at_s)}{in_brackets(line.cause)}"
+        )
         yield from _not_reported_since(case, switch, line.at_s)
 
 
@@ -105,26 +115,35 @@ def _cut_off(case: Case, switch: str, line: TableLine) -> Iterator[str]:
     rule = "" if config is None else rules.setting(case.scene.switches[switch], config, "fast_leave")
     left = line.cause.address
     who, place = case.named(left), case.towards(switch, line.port)
-    yield (
-        f"{switch} cut {place} off at once at {moment(line.at_s)}, on a leave of {who}, without asking "
-        f"whether others are behind it (fast leave){rules.in_brackets(rule)}"
+    yield root_cause(
+        f"{switch} uses fast leave, so a leave from {who} removed port {place} from the group at "
+        f"{moment(line.at_s)} without a query for other members",
+        rule,
+        includes_effect=True,
     )
     if case.scene.device_with(left) != case.receiver:
-        yield f"{case.receiver} is behind the same port, wants the group still, and reports only when asked"
+        yield root_cause(
+            f"{case.receiver} is still a member behind that port, but does not report until it is queried",
+            includes_effect=True,
+        )
 
 
 def _left_without_answer(case: Case, switch: str, line: TableLine) -> Iterator[str]:
     who, left_s = _leaver(case, switch, line)
-    of = f" of {who} at {moment(left_s)}" if who else ""
+    leave = f"{who} left the group at {moment(left_s)}" if who else "a host left the group"
     place = case.towards(switch, line.port)
-    rule = rules.in_brackets(rules.LEAVES[case.protocol])
-    yield f"{place} of {switch} ended at {moment(line.at_s)}: nobody answered after the leave{of}{rule}"
+    yield consequence(
+        f"{switch} removed port {place} at {moment(line.at_s)} because no member responded after {leave}",
+        rules.LEAVES[case.protocol],
+        statement=f"{switch} stopped forwarding the group to port {place} after {leave}",
+    )
     for cable in report_path(case, switch):
         config, here = case.behaviour(cable.far.device), cable.far.device
         if config is not None and config.snooping and not config.group_queries:
-            yield (
-                f"{case.receiver} still wants it and was not asked: {here} passes on no questions about a "
-                f"group (group_queries) [{rules.SET_BY_SCENARIO}]"
+            yield root_cause(
+                f"{here} does not forward group-specific queries (group_queries), so {case.receiver} "
+                "could not confirm that it is still a member",
+                rules.SET_BY_SCENARIO,
             )
             return
     ends = (end for _, end in case.scene.history.members.intervals(case.stream.number, case.receiver))
@@ -151,22 +170,34 @@ def _leaver(case: Case, switch: str, line: TableLine) -> tuple[str, float]:
     return name, at_s
 
 
-# --- queries that should have called for a report -----------------------------------------------------------
+# --- queries that should have triggered a report ------------------------------------------------------------
 
 
 def _not_reported_since(case: Case, switch: str, since_s: float) -> Iterator[str]:
     """Explain why the receiver has not reported since its entry was lost or its path was restored."""
     for cable in report_path(case, switch):
         if why := case.scene.down(cable, case.at_s):
-            yield f"the cable {cable} is {why}"
+            yield root_cause(f"the link {cable} has been {why}")
             return
     changed = changed_over(case.receiver, case.scene.until(case.at_s))
     if changed is not None and changed[0] > since_s:
-        since_s, why = changed
-        yield why
+        yield from _if_explained(changed[1], _awaits_query(case, switch, changed[0]))
+    else:
+        yield from _awaits_query(case, switch, since_s)
+
+
+def _if_explained(event: str, reasons: Iterator[str]) -> Iterator[str]:
+    """Yield an event, then the reasons why no report followed. Without any, the event is only evidence."""
+    known = tuple(reasons)
+    yield event if known else str(event)
+    yield from known
+
+
+def _awaits_query(case: Case, switch: str, since_s: float) -> Iterator[str]:
+    """Explain why no query has made the receiver report since ``since_s``."""
     queries = [query for query in case.queries(switch) if query.at_s >= since_s]
     if not queries:
-        yield f"{case.receiver} reports again only when asked, and {_last_query(case, switch)}"
+        yield f"{case.receiver} does not report again until it is queried, and {_last_query(case, switch)}"
         yield from _no_query(case, switch)
         return
     last = queries[-1]
@@ -174,19 +205,20 @@ def _not_reported_since(case: Case, switch: str, since_s: float) -> Iterator[str
     if reasons := tuple(unanswered(case, last.source)):
         yield from reasons
     elif case.at_s - last.at_s <= response_s + 1:
-        yield (
-            f"{case.receiver} was asked again at {moment(last.at_s)}, and has {seconds(response_s)} to answer"
+        yield root_cause(
+            f"{case.receiver} was queried at {moment(last.at_s)} and may take up to "
+            f"{seconds(response_s)} to answer"
         )
 
 
 def _last_query(case: Case, switch: str) -> str:
     queries = case.queries(switch)
     if not queries:
-        return f"nobody asks: {switch} has never heard a query"
+        return f"{switch} has never received a query"
     last = queries[-1]
     querier = f"{switch} itself" if last.sent else case.named(last.source)
-    when = "the start" if last.at_s <= 0 else moment(last.at_s)
-    return f"nobody has asked since {when} (query from {querier})"
+    when = "the start of the run" if last.at_s <= 0 else moment(last.at_s)
+    return f"the last query was sent by {querier} at {when}"
 
 
 def _no_query(case: Case, switch: str) -> Iterator[str]:
@@ -207,21 +239,21 @@ def _not_renewed(case: Case, switch: str, line: TableLine, interval_s: float) ->
     queries = [query for query in case.queries(switch) if since_s < query.at_s < line.at_s]
     genuine = [query for query in queries if forgery_of(case, query) is None]
     if not queries:
-        yield f"no report renewed it: {_last_query(case, switch)}"
+        yield f"no report refreshed the membership, and {_last_query(case, switch)}"
         yield from _too_seldom(case, switch, interval_s) or _no_query(case, switch)
         return
     if not genuine:
-        yield "no report renewed it: all queries since then were forged"
+        yield "no report refreshed the membership, and every query since the last report was forged"
         yield from no_query_since(case, switch, queries[-1])
         return
     first = genuine[0]
     response_s = response_time_s(case, first.source)
     if line.at_s - first.at_s < response_s:
-        querier = f"{switch} itself" if first.sent else case.named(first.source)
+        querier = switch if first.sent else case.named(first.source)
         later = seconds(round(first.at_s - renewed_s, 1))
-        yield (
-            f"{querier} asks too seldom: the next query came {later} after the last report, "
-            f"and answers take up to {seconds(response_s)}"
+        yield root_cause(
+            f"the next query from {querier} was sent {later} after the last report, which is too late "
+            f"because hosts may take up to {seconds(response_s)} to answer"
         )
         return
     yield from _query_without_report(case, switch, first.source, interval_s)
@@ -235,8 +267,13 @@ def _too_seldom(case: Case, switch: str, lives_s: float) -> tuple[str, ...]:
     if querier is None or config is None or querier.query_interval_s < lives_s:
         return ()
     rule = rules.setting(case.scene.switches[switch], config, "membership_interval", "membership_interval_s")
-    often = f"{device} asks every {seconds(querier.query_interval_s)}"
-    return (f"{often}, and {switch} forgets a member after {seconds(lives_s)} [{rule}]",)
+    reason = root_cause(
+        f"the querier on {device} sends a query every {seconds(querier.query_interval_s)}, but {switch} "
+        f"expires group memberships after {seconds(lives_s)}",
+        rule,
+        includes_effect=True,
+    )
+    return (reason,)
 
 
 def _query_without_report(case: Case, switch: str, querier: str, lives_s: float) -> Iterator[str]:
@@ -249,7 +286,7 @@ def _query_without_report(case: Case, switch: str, querier: str, lives_s: float)
     for reasons in (
         _spared_queries(case, switch, querier),
         lost_queries(case, switch, case.receiver),
-        unanswered(case, querier),
+        _unanswered_or_suppressed(case, switch, querier),
         without_sources(case, switch),
         kept_back(case, switch),
         _no_report(case, switch),
@@ -258,6 +295,18 @@ def _query_without_report(case: Case, switch: str, querier: str, lives_s: float)
         if known := tuple(reasons):
             yield from known
             return
+
+
+def _unanswered_or_suppressed(case: Case, switch: str, querier: str) -> Iterator[str]:
+    """Explain why the receiver does not answer general queries.
+
+    A delayed answer still refreshes the entry, so a delay is a cause only together with report suppression.
+    """
+    for reason in unanswered(case, querier):
+        if reason == _answer_delay(case):
+            yield from _if_explained(reason, kept_back(case, switch))
+        else:
+            yield reason
 
 
 def _spared_queries(case: Case, switch: str, querier: str) -> Iterator[str]:
@@ -271,13 +320,14 @@ def _spared_queries(case: Case, switch: str, querier: str) -> Iterator[str]:
     ):
         return
     if (port := path[-1].far.port) in config.no_unregistered_ports:
-        yield (
-            f"{case.named(querier)} asks, but queries flood, and {case.towards(switch, port)} is spared all "
-            f"that floods (no_unregistered_ports) [{rules.SET_BY_SCENARIO}]"
+        yield root_cause(
+            f"the queries from {case.named(querier)} do not reach port {case.towards(switch, port)} because "
+            f"{switch} excludes that port from all multicast flooding (no_unregistered_ports)",
+            rules.SET_BY_SCENARIO,
         )
 
 
-# --- reports that did not come ------------------------------------------------------------------------------
+# --- missing reports ----------------------------------------------------------------------------------------
 
 
 def _never_entered(case: Case, switch: str, port: str) -> Iterator[str]:
@@ -290,7 +340,10 @@ def _never_entered(case: Case, switch: str, port: str) -> Iterator[str]:
         yield refused
         return
     if not reports:
-        yield f"no report of {case.receiver} ever came to {switch} at {case.towards(switch, port)}"
+        yield consequence(
+            f"{switch} has never received a report from {case.receiver} on port {case.towards(switch, port)}",
+            statement=f"{switch} has not learned that {case.receiver} is a member of the group",
+        )
     yield from _no_report(case, switch)
 
 
@@ -302,25 +355,29 @@ def _refused(case: Case, switch: str, port: str, config: SnoopingConfig) -> str:
         and source_specific(case.stream.group)
         and not case.stream.source_specific
     ):
-        return (
-            f"{switch} ignores joins of any source in the range of source-specific multicast, "
-            f"where {case.group} is [{rules.SSM_RANGE}]"
-        )
+        return ignores_any_source(case, switch)
     if any(one.includes(case.stream.group, port) for one in config.refused_groups):
-        place = case.towards(switch, port)
-        return (
-            f"{switch} refuses reports of {case.group} at {place} (refused_groups) [{rules.SET_BY_SCENARIO}]"
+        return root_cause(
+            f"a group filter on {switch} rejects reports for {case.group} on port "
+            f"{case.towards(switch, port)} (refused_groups)",
+            rules.SET_BY_SCENARIO,
         )
     if config.no_members_on_router_ports and port in case.tables(switch).router_ports:
-        return f"{switch} learns no members on {port}, since it is a router port"
+        return root_cause(f"{switch} does not learn group members on port {port} because it is a router port")
     groups = case.tables(switch).groups
     if config.most_groups and len(groups) >= config.most_groups:
-        rule = rules.setting(planned, config, "most_groups")
-        return f"the table of {switch} is full: it has room for {config.most_groups} groups [{rule}]"
+        return root_cause(
+            f"the snooping table of {switch} is full (limit: {count(config.most_groups, 'group')}), "
+            f"so it cannot add {case.group}",
+            rules.setting(planned, config, "most_groups"),
+        )
     of_port = sum(port in ports for ports in groups.values())
     if config.most_groups_per_port and of_port >= config.most_groups_per_port:
-        rule = rules.setting(planned, config, "most_groups_per_port")
-        return f"{port} of {switch} has its {config.most_groups_per_port} groups and gets no more [{rule}]"
+        return root_cause(
+            f"port {port} on {switch} has reached its limit of "
+            f"{count(config.most_groups_per_port, 'group')}, so it cannot join {case.group}",
+            rules.setting(planned, config, "most_groups_per_port"),
+        )
     return ""
 
 
@@ -346,17 +403,20 @@ def _not_yet(case: Case, switch: str) -> Iterator[str]:
         for step in case.scene.until(case.at_s):
             ends = {*step.action.ends, *(one.end for one in step.action.impaired)}
             if step.action.kind in _OPENING and ends & {cable.near, cable.far}:
-                opened.append((step.at_s, f"the way is open only since {step}"))
+                late = f"the path from {case.receiver} to {switch} was not available until"
+                reason = root_cause(f"{late} {step.when}", statement=f"{late} {moment(step.at_s)}")
+                opened.append((step.at_s, reason))
         if index:
             near = cable.near
             line = case.last_router_line(near.device, near.port)
             if line is not None and line.present and line.at_s > 0:
-                since = f"{near.port} of {near.device} is a router port only since {moment(line.at_s)}"
-                opened.append((line.at_s, f"{since}{in_brackets(line.cause)}"))
+                at = moment(line.at_s)
+                late = f"port {near.port} on {near.device} did not become a router port until {at}"
+                opened.append((line.at_s, root_cause(f"{late}{in_brackets(line.cause)}", statement=late)))
     joined = case.last_step(case.receiver, ActionKind.JOIN, ActionKind.RESTART_NODE)
     if joined is not None:
-        opened.append((joined.at_s, f"it has begun only now: {joined}"))
+        event = "joined the group" if joined.action.kind is ActionKind.JOIN else "restarted"
+        opened.append((joined.at_s, f"{case.receiver} {event} at {joined.when}"))
     since_s, why = max(opened, default=(0.0, ""))
-    if why:
-        yield why
-    yield from _not_reported_since(case, switch, since_s)
+    reasons = _not_reported_since(case, switch, since_s)
+    yield from _if_explained(why, reasons) if why else reasons

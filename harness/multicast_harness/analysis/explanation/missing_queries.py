@@ -5,6 +5,7 @@ from __future__ import annotations
 from multicast_harness.analysis.explanation.network_state import Scene
 from multicast_harness.analysis.explanation.queriers import lost_queries, no_query_ever, no_query_since
 from multicast_harness.analysis.explanation.subject import Case
+from multicast_harness.analysis.explanation.trace import hops_between
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types.model import Cast
 
@@ -19,7 +20,9 @@ def why_not_asked(scene: Scene, host: str, dialect: Dialect, at_s: float) -> tup
     stream = next((one for one in streams if Dialect.of(one.group) is dialect and one.senders), None)
     if stream is None:
         return ()
-    case = Case(scene=scene, stream=stream, sender=stream.senders[0], receiver=host, at_s=at_s)
+    case = Case(
+        scene=scene, stream=stream, sender=stream.senders[0], receiver=host, at_s=at_s, tracer=hops_between
+    )
     switch = scene.hosts[host].switch
     if lost := tuple(lost_queries(case, switch, host)):
         return lost

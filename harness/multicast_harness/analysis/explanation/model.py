@@ -27,9 +27,11 @@ class Hop:
     ``device`` that it is connected to. It is empty if there is none. ``passes`` is None if the outcome is
     random, so that only some datagrams pass.
 
-    ``why`` describes the decision in a phrase. ``rule`` cites the RFC section or profile setting behind it,
-    and is empty for purely physical causes. ``because`` is the chain of reasons down to the root cause, each
-    explaining the previous one. ``knew`` summarises a switch's table entries for the group at that time.
+    ``why`` describes the decision. For a host or router it omits the subject, which is ``device``. ``rule``
+    cites the RFC section or profile setting behind the decision, and is empty for purely physical causes.
+    ``because`` is the evidence, as a chain of reasons that leads to the root cause. ``knew`` summarises a
+    switch's table entries for the group at that time. ``cause`` states the cause of the decision in complete
+    sentences, and may be empty if the hop passes the datagram.
     """
 
     kind: HopKind
@@ -40,6 +42,7 @@ class Hop:
     because: tuple[str, ...] = ()
     rule: str = ""
     knew: str = ""
+    cause: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,8 +51,8 @@ class Explanation:
 
     ``group`` is the destination address, which for a unicast stream is the receiver's. ``delivered`` comes
     from the records. It is True if the datagram reached the receiver (or the interface of a host that had not
-    joined), False if it did not, and None if this was not observed. ``summary`` is a one-sentence version of
-    the explanation.
+    joined), False if it did not, and None if this was not observed. ``summary`` states the cause of that
+    outcome in complete sentences.
     """
 
     stream: str

@@ -48,6 +48,11 @@ class Step:
         """Format the step: ``"r1: querier off" at 60.0 s (line 14)``."""
         return f'"{self.action.text}" at {moment(self.at_s)} (line {self.action.line})'
 
+    @property
+    def when(self) -> str:
+        """The time of the step, followed by its source: ``60.0 s ("r1: querier off", line 14)``."""
+        return f'{moment(self.at_s)} ("{self.action.text}", line {self.action.line})'
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Cable:
@@ -121,7 +126,14 @@ class Scene:
     def _join(self, near: End, far: End) -> None:
         self._far[near], self._far[far] = far, near
 
-    # --- devices and their cables ---------------------------------------------------------------------------
+    # --- devices and their links ----------------------------------------------------------------------------
+
+    @cached_property
+    def device_names(self) -> frozenset[str]:
+        """The names of all hosts and switches, including the physical devices that they are part of."""
+        nodes = (host.node for host in self.plan.hosts if host.node)
+        chassis = (switch.chassis for switch in self.plan.switches)
+        return frozenset((*self.hosts, *self.switches, *nodes, *chassis))
 
     @cached_property
     def exits(self) -> dict[str, tuple[Cable, ...]]:
@@ -190,7 +202,7 @@ class Scene:
                 found.setdefault(str(querier.config.address), host.name)
         return found
 
-    # --- what the timeline has done -------------------------------------------------------------------------
+    # --- effects of the timeline ----------------------------------------------------------------------------
 
     def until(self, at_s: float) -> Iterator[Step]:
         """Yield the steps carried out up to and including ``at_s``."""
@@ -205,7 +217,7 @@ class Scene:
                 why = ""
                 if step.action.kind is ActionKind.LINK_DOWN:
                     tree = step.action.text.startswith(BY_TREE)
-                    why = f"{'blocked since' if tree else 'down since'} {step}"
+                    why = f"{'blocked' if tree else 'down'} since {step.when}"
         return why
 
     def stands_by(self, cable: Cable, at_s: float) -> bool:
@@ -217,10 +229,10 @@ class Scene:
         link = self._link_of.get(cable.near)
         if link is not None:
             if link.blocked and not link.up:
-                return "blocked by the spanning tree"
-            return "" if link.up else "down from the start"
+                return "blocked by spanning tree since the start"
+            return "" if link.up else "down since the start"
         host = self.hosts.get(cable.near.device) or self.hosts[cable.far.device]
-        return "" if host.up else "unplugged from the start"
+        return "" if host.up else "unplugged since the start"
 
     def impairments(self, end: End, at_s: float) -> tuple[tuple[Impairment, ...], Step | None]:
         """Return the egress impairments of a link end and the step that set them (None for initial ones)."""

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation.network_state import Step
 from multicast_harness.analysis.explanation.path import path_between
 from multicast_harness.analysis.explanation.subject import Case, trouble
@@ -45,29 +46,29 @@ def no_query_ever(case: Case, switch: str) -> Iterator[str]:
     if running:
         yield from _unheard(case, switch, running[0])
         return
-    what = "an MLD querier" if case.protocol == "mld" else "a querier"
     if stopped:
-        yield f"{stopped[0]} has {what}, {stopped_by(case, stopped[0])}"
+        yield root_cause(f"the querier on {stopped[0]} was {stopped_by(case, stopped[0])}")
     elif elsewhere:
-        yield f"{_place(case, elsewhere[0])} asks, {_other_domain(case, switch, elsewhere[0])}"
+        yield root_cause(_other_domain(case, switch, elsewhere[0]))
     elif _other_protocol(case, domain):
-        spoken, lacking = ("MLD", "IGMP") if case.protocol == "igmp" else ("IGMP", "MLD")
-        yield f"the only querier of this network asks in {spoken}, nobody asks in {lacking}"
+        present, missing = ("MLD", "IGMP") if case.protocol == "igmp" else ("IGMP", "MLD")
+        yield root_cause(f"the network has an {present} querier but no {missing} querier")
     else:
-        yield f"no switch, router or host of this network runs {what}"
-
-
-def _place(case: Case, device: str) -> str:
-    return device if device in case.scene.switches else f"{device} (on {case.scene.hosts[device].switch})"
+        yield root_cause(f"no switch, router or host in the network runs an {case.protocol.upper()} querier")
 
 
 def _other_domain(case: Case, switch: str, device: str) -> str:
+    """Explain why the querier on a device in another broadcast domain does not serve a switch."""
     scene = case.scene
     there = device if device in scene.switches else scene.hosts[device].switch
+    place = device if device == there else f"{device} (attached to {there})"
     here_vlan, there_vlan = scene.switches[switch].vlan, scene.switches[there].vlan
     if here_vlan != there_vlan and there_vlan is not None:
-        return f"but in VLAN {there_vlan}, and this is VLAN {here_vlan}: queries stay in their VLAN"
-    return f"but no cable joins {there} with {switch}"
+        here = "this network" if here_vlan is None else f"VLAN {here_vlan}"
+        return f"there is no querier in {here}; the querier on {place} serves only VLAN {there_vlan}"
+    return (
+        f"there is no querier in the broadcast domain of {switch}; the querier on {place} is not linked to it"
+    )
 
 
 def _other_protocol(case: Case, domain: frozenset[str]) -> bool:
@@ -80,11 +81,11 @@ def _other_protocol(case: Case, domain: frozenset[str]) -> bool:
 
 
 def stopped_by(case: Case, device: str) -> str:
-    """Describe when a querier was stopped: ``stopped by "r1: querier off" at 60.0 s (line 14)``."""
+    """Describe when a querier was stopped: ``stopped at 60.0 s ("r1: querier off", line 14)``."""
     step = case.scene.last_querier_step(device, case.at_s, case.protocol)
     if step is None:
-        return "switched off from the start"
-    return f"stopped by {step}" if step.action.kind is ActionKind.STOP_QUERIER else f"started by {step}"
+        return "disabled from the start"
+    return f"{'stopped' if step.action.kind is ActionKind.STOP_QUERIER else 'started'} at {step.when}"
 
 
 def _unheard(case: Case, switch: str, device: str) -> Iterator[str]:
@@ -92,7 +93,7 @@ def _unheard(case: Case, switch: str, device: str) -> Iterator[str]:
     if why := silent(case, device):
         yield why
         return
-    yield f"{device} asks, but its queries do not reach {switch}"
+    yield root_cause(f"the queries from {device} do not reach {switch}")
     yield from lost_queries(case, device, switch)
 
 
@@ -108,12 +109,13 @@ def silent(case: Case, device: str) -> str:
         if any(query.sent for query in case.queries(device)):
             return ""
     if querier.start_delay_s > case.at_s:
-        return f"{device} listens for {seconds(querier.start_delay_s)} before it asks for the first time"
+        delay = seconds(querier.start_delay_s)
+        return root_cause(f"the querier on {device} waits {delay} before it sends its first query")
     if (known := _other_querier(case, device, querier)) is not None:
-        rule = rules.in_brackets(rules.ELECTION[case.protocol])
-        return (
-            f"{device} keeps silent: it takes {case.named(known.address)} for the querier, "
-            f"{case.since(known.at_s)}{rule}"
+        return root_cause(
+            f"{device} sends no queries because it has treated {case.named(known.address)} as the elected "
+            f"querier {case.since(known.at_s)}",
+            rules.ELECTION[case.protocol],
         )
     return ""
 
@@ -141,10 +143,12 @@ def _standby(case: Case, switch: str, gone: str) -> str:
             return why
         heard = [query.at_s for query in case.queries(place) if query.source == known.address]
         interval_s = querier.other_querier_present_interval_s
-        until = f"until {moment(max(heard, default=known.at_s) + interval_s)}" if interval_s else "for ever"
-        return (
-            f"{device} has a querier and keeps silent: it still takes {case.named(known.address)} for the "
-            f"querier, {until}{rules.in_brackets(rules.ELECTION[case.protocol])}"
+        until_s = max(heard, default=known.at_s) + interval_s
+        until = f"until {moment(until_s)}" if interval_s else "indefinitely"
+        return root_cause(
+            f"the standby querier on {device} has not taken over because it treats "
+            f"{case.named(known.address)} as the elected querier {until}",
+            rules.ELECTION[case.protocol],
         )
     return ""
 
@@ -152,15 +156,19 @@ def _standby(case: Case, switch: str, gone: str) -> str:
 def _kept_silent(case: Case, device: str, config: SnoopingConfig) -> str:
     switch = case.scene.switches[device]
     if not config.snooping:
-        return f"{device} has a querier that is silent while its snooping is off"
+        return root_cause(f"the querier on {device} is inactive because snooping is disabled")
     if config.querier_yields_to_router_port and config.static_router_ports:
-        rule = rules.setting(switch, config, "querier_yields_to_router_port")
         port = case.towards(device, config.static_router_ports[0])
-        return f"{device} has a querier that keeps silent: its static router port {port} forbids it [{rule}]"
+        return root_cause(
+            f"the querier on {device} is inactive because port {port} is a static router port",
+            rules.setting(switch, config, "querier_yields_to_router_port"),
+        )
     if config.querier_needs_address and config.querier is not None and config.querier.address.is_unspecified:
-        rule = rules.setting(switch, config, "querier_needs_address")
-        return f"{device} has a querier that keeps silent: it has no address to ask from [{rule}]"
-    return f"{device} has a querier whose address no host would heed, so it keeps silent"
+        return root_cause(
+            f"the querier on {device} is inactive because it has no IP address to send queries from",
+            rules.setting(switch, config, "querier_needs_address"),
+        )
+    return root_cause(f"the querier on {device} is inactive because hosts would reject its source address")
 
 
 def lost_queries(case: Case, device: str, goal: str) -> Iterator[str]:
@@ -174,7 +182,8 @@ def lost_queries(case: Case, device: str, goal: str) -> Iterator[str]:
             return
         passes, words = trouble(case, cable, case.queries_of(querier))
         if passes is not True:
-            yield words
+            outcome = "are lost" if passes is False else "can be lost"
+            yield root_cause(f"queries {outcome} because {words}")
             return
         if querier is not None and (why := _unread(case, device, querier, cable.far.device)):
             yield why
@@ -186,13 +195,29 @@ def _unread(case: Case, device: str, querier: QuerierConfig, switch: str) -> str
     config = case.behaviour(switch) if switch in case.scene.switches else None
     if config is None or not config.snooping or querier.router_alert:
         return ""
-    lacks, section = "they have no Router Alert option", rules.HEADERS[case.protocol]
+    section = rules.HEADERS[case.protocol]
     if not config.reads(router_alert=False):
-        return f"{switch} takes the queries of {device} for data: {lacks} [{section}]"
+        return root_cause(
+            f"{switch} treats the queries from {device} as ordinary data because they lack the "
+            "Router Alert option",
+            section,
+        )
     if HeaderCheck.ROUTER_ALERT in config.checks:
         rule = rules.setting(case.scene.switches[switch], config, "checks")
-        return f"{switch} drops the queries of {device} unread: {lacks} [{section}; {rule}]"
+        return root_cause(
+            f"{switch} drops the queries from {device} because they lack the Router Alert option",
+            f"{section}; {rule}",
+        )
     return ""
+
+
+def ignores_any_source(case: Case, switch: str) -> str:
+    """Return the reason for a switch that ignores any-source joins of a source-specific group."""
+    return root_cause(
+        f"{switch} ignores any-source joins for {case.group} because the group is in the "
+        "source-specific multicast (SSM) range",
+        rules.SSM_RANGE,
+    )
 
 
 def without_sources(case: Case, switch: str) -> Iterator[str]:
@@ -210,28 +235,27 @@ def without_sources(case: Case, switch: str) -> Iterator[str]:
         querier = case.scene.querier_of(device, case.at_s, case.protocol)
         if place in domain and querier is not None and not querier.names_sources and not silent(case, device):
             version = f"{case.protocol.upper()}v{querier.version}"
-            rule = rules.OLDER_QUERIER[case.protocol]
-            yield f"{case.receiver} reports without sources, since {device} asks in {version} [{rule}]"
-            yield (
-                f"{switch} ignores joins of any source in the range of source-specific multicast, "
-                f"where {case.group} is [{rules.SSM_RANGE}]"
+            yield root_cause(
+                f"{device} sends {version} queries, so {case.receiver} omits the sources from its reports",
+                rules.OLDER_QUERIER[case.protocol],
             )
+            yield ignores_any_source(case, switch)
             return
 
 
-# --- queries that come no more ------------------------------------------------------------------------------
+# --- queries that have stopped ------------------------------------------------------------------------------
 
 
 def no_query_since(case: Case, switch: str, last: Igmp) -> Iterator[str]:
     """Explain why no query followed the last one that a switch received."""
     if forged := forgery_of(case, last):
         who, line = forged.action.target, forged.action.line
-        yield f"the query from {last.source} at {moment(last.at_s)} was forged by {who} (line {line})"
+        yield root_cause(f"{who} forged a query from {last.source} at {moment(last.at_s)} (line {line})")
         yield from _real_querier_silent(case, switch)
         return
     device = switch if last.sent else case.scene.device_with(last.source)
     if not device:
-        if last.source in {"0.0.0.0", "::"}:  # noqa: S104  an address in a record, nothing is bound to it
+        if last.source in {"0.0.0.0", "::"}:  # noqa: S104  compares a recorded address; no socket is bound
             yield from _single_query(case, switch, last)
         return
     yield from _querier_silent_since(case, switch, device, last)
@@ -241,20 +265,24 @@ def no_query_since(case: Case, switch: str, last: Igmp) -> Iterator[str]:
 
 def _querier_silent_since(case: Case, switch: str, device: str, last: Igmp) -> Iterator[str]:
     if case.scene.querier_of(device, case.at_s, case.protocol) is None:
-        yield f"{device}'s querier was {_ended(case, device)}"
+        yield root_cause(f"the querier on {device} was {_ended(case, device)}")
         return
     if why := silent(case, device):
         yield why
         return
     restart = case.last_step(device, ActionKind.RESTART_NODE, ActionKind.RESTART_SWITCH)
     if restart is not None and restart.at_s >= last.at_s:
-        yield f"{device} was restarted: {restart}"
+        yield root_cause(f"the querier {device} restarted at {restart.when}")
         return
     lost = tuple(lost_queries(case, device, switch))
     if lost:
         yield from lost
     elif (querier := case.scene.querier_of(device, case.at_s, case.protocol)) is not None:
-        yield f"{device} asks every {seconds(querier.query_interval_s)}"
+        interval = f"the querier on {device} sends a query every {seconds(querier.query_interval_s)}"
+        if case.at_s - last.at_s <= querier.query_interval_s:
+            yield root_cause(f"{interval}, and the next query is not due yet")
+        else:
+            yield interval
 
 
 def _ended(case: Case, device: str) -> str:
@@ -263,8 +291,8 @@ def _ended(case: Case, device: str) -> str:
     configured = case.last_step(device, ActionKind.CONFIGURE)
     steps = [step for step in (own, configured) if step is not None]
     if not steps:
-        return "never switched on"
-    return f"stopped by {max(steps, key=lambda step: step.at_s)}"
+        return "never enabled"
+    return f"stopped at {max(steps, key=lambda step: step.at_s).when}"
 
 
 def _single_query(case: Case, switch: str, last: Igmp) -> Iterator[str]:
@@ -273,7 +301,7 @@ def _single_query(case: Case, switch: str, last: Igmp) -> Iterator[str]:
         querier = case.scene.querier_of(device, case.at_s, case.protocol)
         if querier is not None and querier.address.is_unspecified:
             return
-    yield f"no device asks from {last.source} by itself: it was a single query, not a querier's"
+    yield root_cause(f"the query from {last.source} was a one-off, and no querier sends from that address")
 
 
 def _real_querier_silent(case: Case, switch: str) -> Iterator[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from multicast_harness.analysis.explanation.subject import Case
-from multicast_harness.analysis.observations.phrases import moment, names
+from multicast_harness.analysis.observations.phrases import count, moment, names
 from multicast_harness.plan.types.model import Cast, PlanStream
 
 
@@ -23,21 +23,20 @@ def not_wanted(case: Case) -> str:
     intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
     if any(start <= case.at_s < end for start, end in intervals):
         return _refused(case) or _not_heard(case)
-    other = f"is no member for {case.stream.name}: it"
+    other = f"has not joined stream {case.stream.name}"
     if _is_own(case):
-        return f"{other} is in {case.group} for neighbour discovery"
+        return f"{other} and is a member of {case.group} only for neighbour discovery"
     if others := _other_memberships(case):
         alike = [stream.name for stream in others if _is_for_source(case, stream)]
         if alike:
-            return f"{other} is in {case.group} for {names(tuple(alike))}"
+            return f"{other} and is a member of {case.group} only for {names(tuple(alike))}"
         senders = dict.fromkeys(name for stream in others for name in stream.senders if name != case.receiver)
-        return f"{other} wants {case.group} from {names(tuple(senders))} only"
+        return f"{other} and accepts {case.group} only from {names(tuple(senders))}"
     later = [start for start, _ in intervals if start > case.at_s]
     before = [end for _, end in intervals if end <= case.at_s]
-    group = f"is no member of {case.group}"
     if before:
-        return f"{group}: it left at {moment(max(before))}"
-    return f"{group}: it joins at {moment(min(later))} only" if later else f"{group}: it never joins"
+        return f"left {case.group} at {moment(max(before))}"
+    return f"does not join {case.group} until {moment(min(later))}" if later else f"never joins {case.group}"
 
 
 def _refused(case: Case) -> str:
@@ -46,8 +45,8 @@ def _refused(case: Case) -> str:
         return ""
     most = case.scene.hosts[case.receiver].most_memberships
     return (
-        f"could not join {case.group}: its socket is in {most} group{'s' if most > 1 else ''}, "
-        f"the most that net.ipv4.igmp_max_memberships allows"
+        f"could not join {case.group} because its socket has reached the limit of {count(most, 'group')} "
+        "(net.ipv4.igmp_max_memberships)"
     )
 
 

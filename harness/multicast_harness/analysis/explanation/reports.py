@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._reasons import consequence, root_cause
 from multicast_harness.analysis.explanation.hosts import fails
 from multicast_harness.analysis.explanation.network_state import Cable, end_words
 from multicast_harness.analysis.explanation.path import backwards, path_between
@@ -55,7 +56,8 @@ def _lost(case: Case, switch: str, cables: tuple[Cable, ...], records: bool) -> 
     for index, cable in enumerate(cables):
         passes, words = trouble(case, cable, case.reports(records=records))
         if passes is not True:
-            return Lost(reasons=(f"reports are lost on the way: {words}",))
+            outcome = "are lost" if passes is False else "can be lost"
+            return Lost(reasons=(root_cause(f"the reports from {case.receiver} {outcome} because {words}"),))
         here = cable.far.device
         if why := fails(case, here):
             return Lost(reasons=(why,))
@@ -101,16 +103,23 @@ def _relays(case: Case, switch: str, port: str, records: bool) -> bool:
 
 def _kept(case: Case, switch: str, inward: str, onward: Cable) -> Iterator[str]:
     """Explain that a switch does not forward reports because the onward port is not a router port."""
-    rule = rules.in_brackets(rules.REPORTS_TO_ROUTERS[case.protocol])
-    yield (
-        f"{switch} knows {case.receiver} at {inward}, but passes reports to router ports only, and "
-        f"{case.towards(switch, onward.near.port)} is none{rule}"
+    far = onward.far
+    yield consequence(
+        f"{switch} has {case.receiver} as a member on port {inward}, but forwards reports only to router "
+        f"ports, and {case.towards(switch, onward.near.port)} is not a router port",
+        rules.REPORTS_TO_ROUTERS[case.protocol],
+        statement=f"{switch} has no router port towards {far.device} and does not forward the membership "
+        f"reports from {case.receiver} to {far.device}",
     )
     queries = case.queries(switch)
     if queries and queries[-1].port != onward.near.port and not _is_down(case, switch, queries[-1].port):
-        querier = f"{switch} itself" if queries[-1].sent else case.named(queries[-1].source)
-        far = onward.far
-        yield f"{querier} asks on that side; so {end_words(far)} should be a router port, and is none"
+        querier = switch if queries[-1].sent else case.named(queries[-1].source)
+        yield consequence(
+            f"the querier {querier} is behind {end_words(far)}, so that port should be a router port, "
+            "but it is not one",
+            statement=f"{far.device} has no router port towards {switch} and does not forward the group "
+            f"to {switch}",
+        )
         yield from no_router_port(case, far.device, far.port)
         return
     yield from no_router_port(case, switch, onward.near.port)
@@ -138,8 +147,9 @@ def kept_back(case: Case, switch: str) -> Iterator[str]:
             continue  # a switch with report suppression does not forward reports to other hosts
         if config.relay_reports_to is RelayTo.ALL and _snoops(case, here):
             rule = rules.setting(case.scene.switches[here], config, "relay_reports_to")
-            yield (
-                f"{here} passes reports to every port, so {case.receiver} hears those of others and keeps "
-                f"its own back [{rules.LEAVES[case.protocol]}; {rule}]"
+            yield root_cause(
+                f"{here} forwards membership reports to every port, so {case.receiver} receives the reports "
+                "of other members and suppresses its own",
+                f"{rules.LEAVES[case.protocol]}; {rule}",
             )
             return

@@ -85,14 +85,17 @@ def router_hop(case: Case, crossing: Crossing) -> Hop:
     if case.stream.cast is Cast.MULTICAST:
         why, rule = _kept(case, crossing, between)
     if not why and case.packet > out.mtu:
-        why = f"drops it: it has {case.packet} bytes, more than the MTU of {out.interface}, {out.mtu}"
+        why = (
+            f"drops the packet because its {case.packet} bytes exceed the MTU of {out.mtu} on {out.interface}"
+        )
     return Hop(
         kind=HopKind.ROUTER,
         device=router,
         port=out.interface,
         passes=not why,
-        why=why or f"routes it {between}",
+        why=why or f"routes the datagram {between}",
         rule=rule,
+        cause=f"The router {router} {why}." if why else "",
     )
 
 
@@ -101,17 +104,19 @@ def _kept(case: Case, crossing: Crossing, between: str) -> tuple[str, str]:
     group, ttl = case.stream.group, case.stream.ttl
     hops = "TTL" if group.version == 4 else "hop limit"
     if stays_on_link(group):
-        return f"keeps it: {group} stays in its network, whatever its {hops} is", _LOCAL_GROUPS[case.protocol]
+        why = f"does not forward {group}, regardless of the {hops}, because the group has link-local scope"
+        return why, _LOCAL_GROUPS[case.protocol]
     if ttl <= 1:
-        return f"drops it: its {hops} is {ttl}", _TTL
+        return f"drops the datagram because it arrives with a {hops} of {ttl}", _TTL
     routes = [
         one
         for one in case.scene.plan.routes
         if (one.came_in, one.goes_out) == (crossing.heard.name, crossing.out.name) and one.includes(group)
     ]
     if not routes:
-        return f"keeps it: it has no route for {group} {between}", ""
+        return f"has no multicast route for {group} {between}", ""
     threshold = min(one.ttl_threshold for one in routes)
     if ttl <= threshold:
-        return f"drops it: its {hops} is {ttl}, and only what has more than {threshold} passes {between}", ""
+        why = f"drops the datagram because its {hops} of {ttl} does not exceed the threshold of {threshold}"
+        return f"{why} for the route {between}", ""
     return "", ""

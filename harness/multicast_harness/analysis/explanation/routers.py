@@ -9,10 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._reasons import consequence, root_cause
 from multicast_harness.analysis.explanation.queriers import no_query_ever, no_query_since
 from multicast_harness.analysis.explanation.subject import Case
 from multicast_harness.analysis.explanation.versions import unread_queries
-from multicast_harness.analysis.observations.causes import after_colon
+from multicast_harness.analysis.observations.causes import in_brackets
 from multicast_harness.analysis.observations.model import Igmp, TableLine
 from multicast_harness.analysis.observations.phrases import moment
 from multicast_harness.net.protocols.causes import CauseKind
@@ -35,29 +36,33 @@ def no_router_port(case: Case, switch: str, port: str) -> Iterator[str]:
 def _gone(case: Case, switch: str, line: TableLine, here: tuple[Igmp, ...]) -> Iterator[str]:
     place, config = case.towards(switch, line.port), case.behaviour(switch)
     if line.cause.kind is not CauseKind.ROUTER_PORT_AGED or config is None or not here:
-        yield f"{place} of {switch} is no router port since {moment(line.at_s)}{after_colon(line.cause)}"
+        lost = f"port {place} on {switch} stopped being a router port at {moment(line.at_s)}"
+        yield consequence(f"{lost}{in_brackets(line.cause)}", statement=lost)
         cable = case.scene.cable_of(switch, line.port)
         if cable is not None and (down := case.scene.down(cable, case.at_s)):
-            yield f"the cable {cable} is {down}"
+            yield root_cause(f"the link {cable} has been {down}")
         elif here:
             yield from no_query_since(case, switch, here[-1])
         return
     last = [query for query in here if query.at_s <= line.at_s] or list(here)
     lives_s = config.router_port_interval_s
-    yield (
-        f"{place} of {switch} is no router port since {moment(line.at_s)}: no query came in there for "
-        f"{seconds(lives_s)}, the last at {moment(last[-1].at_s)} from {case.named(last[-1].source)}"
+    yield consequence(
+        f"router port {place} on {switch} expired at {moment(line.at_s)} after {seconds(lives_s)} without a "
+        f"query; the last query arrived at {moment(last[-1].at_s)} from {case.named(last[-1].source)}",
+        statement=f"router port {place} on {switch} expired after {seconds(lives_s)}",
     )
-    querier = case.scene.querier_of(
-        case.scene.device_with(last[-1].source) or switch, case.at_s, case.protocol
-    )
+    device = case.scene.device_with(last[-1].source)
+    querier = case.scene.querier_of(device or switch, case.at_s, case.protocol)
     if querier is not None and 0 < lives_s < querier.query_interval_s:
         rule = rules.setting(
             case.scene.switches[switch], config, "router_port_interval", "router_port_interval_s"
         )
-        yield (
-            f"queries come every {seconds(querier.query_interval_s)}, and {switch} forgets a router port "
-            f"after {seconds(lives_s)} [{rule}]"
+        sender = f"the querier on {device}" if device else "the querier"
+        yield root_cause(
+            f"{sender} sends a query every {seconds(querier.query_interval_s)}, but {switch} expires its "
+            f"router port after {seconds(lives_s)}",
+            rule,
+            includes_effect=True,
         )
         return
     yield from no_query_since(case, switch, last[-1])
@@ -67,37 +72,52 @@ def _no_query_there(case: Case, switch: str, port: str) -> Iterator[str]:
     heard = case.queries(switch)
     place = case.towards(switch, port)
     if not heard:
-        yield f"no query ever made it one: nobody asks, {switch} has never heard a query"
+        yield f"{switch} has never received a query from which to learn a router port"
         yield from no_query_ever(case, switch)
         return
     last = heard[-1]
     if last.sent:
-        yield f"no query ever came in at {place}: {switch} asks itself"
+        yield root_cause(
+            f"{switch} is the querier itself and has never received a query on port {place}, so that port is "
+            "not a router port"
+        )
         return
-    side = case.towards(switch, last.port)
-    yield (
-        f"no query ever came in at {place}: the last, of {case.named(last.source)} at {moment(last.at_s)}, "
-        f"came in at {side}"
+    elsewhere = (
+        f"the last query from {case.named(last.source)} arrived on port {case.towards(switch, last.port)} "
+        f"at {moment(last.at_s)}"
     )
     opened = case.last_step_at(End(device=switch, port=port), ActionKind.LINK_UP)
     if opened is not None and opened.at_s > last.at_s:
-        yield f"that way is open only since {opened}"
-    yield from no_query_since(case, switch, last)
+        yield root_cause(
+            f"port {place} has received no query since it started forwarding at {opened.when}; {elsewhere}",
+            statement=f"port {place} on {switch} started forwarding at {moment(opened.at_s)} and has not "
+            "received a query yet",
+        )
+        yield from no_query_since(case, switch, last)
+    else:
+        yield f"port {place} has never received a query; {elsewhere}"
+        yield from map(str, no_query_since(case, switch, last))  # evidence only: it concerns another port
 
 
 def _queries_that_do_not_count(case: Case, switch: str, port: str, here: tuple[Igmp, ...]) -> Iterator[str]:
     config = case.behaviour(switch)
-    nowhere = all(query.source in {"0.0.0.0", "::"} for query in here)  # noqa: S104  addresses in records
+    nowhere = all(query.source in {"0.0.0.0", "::"} for query in here)  # noqa: S104  no socket is bound
     if nowhere and config is not None and not config.learn_router_from_zero:
-        rule = rules.in_brackets(rules.NO_ROUTER_AT_ZERO[case.protocol])
-        yield (
-            f"the only queries that came in at {port} are from {here[-1].source}, the first at "
-            f"{moment(here[0].at_s)}, and such make no router port{rule}"
+        source = here[-1].source
+        yield root_cause(
+            f"all queries on port {port} since {moment(here[0].at_s)} have had the source address {source}, "
+            f"and {switch} does not learn router ports from such queries",
+            rules.NO_ROUTER_AT_ZERO[case.protocol],
+            statement=f"the querier sends from {source}, and {switch} does not learn router ports from "
+            "queries with that source address",
         )
         return
     device = case.scene.device_with(here[-1].source)
     if device and config is not None and (asked := unread_queries(case, switch, device)):
-        rule = rules.UNKNOWN_MESSAGES[case.protocol]
-        yield f"{switch} does not read the queries that came in at {port}: {asked} [{rule}]"
+        yield root_cause(
+            f"{asked}, which {switch} does not support, so port {port} does not become a router port",
+            rules.UNKNOWN_MESSAGES[case.protocol],
+        )
         return
-    yield f"queries came in at {port}, the last at {moment(here[-1].at_s)} from {case.named(here[-1].source)}"
+    at, querier = moment(here[-1].at_s), case.named(here[-1].source)
+    yield f"port {port} has received queries, most recently at {at} from {querier}"

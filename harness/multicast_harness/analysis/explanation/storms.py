@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation.path import path_between
 from multicast_harness.analysis.explanation.subject import Case
 from multicast_harness.net.protocols.dialect import Dialect
@@ -24,9 +25,14 @@ def dropped_in_a_storm(case: Case, end: End) -> str:
     if comes_s <= limit and not case.scene.plan.tools:
         return ""
     place = case.towards(end.device, end.port)
-    return (
-        f"{end.device} takes in {limit:g} packets of multicast a second at {place}, and {comes_s:g} come: "
-        f"it drops the rest (storm_control) [{rules.SET_BY_SCENARIO}]"
+    if comes_s <= limit:
+        load = f"the streams send {comes_s:g} per second, and probe traffic may exceed the limit"
+    else:
+        load = f"{comes_s:g} arrive per second, so the excess is dropped"
+    return root_cause(
+        f"storm control on {end.device} limits port {place} to {limit:g} multicast packets per second "
+        f"(storm_control); {load}",
+        rules.SET_BY_SCENARIO,
     )
 
 

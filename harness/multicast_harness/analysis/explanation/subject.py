@@ -6,11 +6,12 @@ derived elsewhere.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from enum import Enum
 
 from multicast_harness.analysis.explanation.bonds import headers_of, message_headers
+from multicast_harness.analysis.explanation.model import Hop
 from multicast_harness.analysis.explanation.network_state import Cable, Frames, Scene, Step
 from multicast_harness.analysis.explanation.path import path_between
 from multicast_harness.analysis.observations.model import Igmp, TableLine
@@ -51,6 +52,8 @@ class Case:
     assumed: Assumed = Assumed.AS_RECORDED
     enters_at: str = ""
     """The router interface through which the datagram enters this network. Empty in the sender's network."""
+    tracer: Callable[[Case], Iterator[Hop]] | None = None
+    """Yields the hops of a case, to trace the outer packet of a VXLAN. Without it, the packet passes."""
 
     @property
     def group(self) -> str:
@@ -134,7 +137,7 @@ class Case:
         last_s = max((query.at_s for query in self.queries(switch)), default=0.0)
         return self.at_s - last_s > config.other_querier_interval_s
 
-    # --- the logs -------------------------------------------------------------------------------------------
+    # --- switch logs ----------------------------------------------------------------------------------------
 
     def _lines(self, switch: str, table: str) -> Iterator[TableLine]:
         for event in self.scene.history.switches.until(switch, self.at_s):
@@ -212,8 +215,8 @@ class Case:
         return f"{port} (to {peer})" if peer else port
 
     def since(self, at_s: float) -> str:
-        """Format a start time as "since ...", or as "from the start" if it is not after time 0."""
-        return "from the start" if at_s <= 0 else f"since {moment(at_s)}"
+        """Format a start time as "since 20.0 s", or as "since the start" if it is not after time 0."""
+        return "since the start" if at_s <= 0 else f"since {moment(at_s)}"
 
 
 def trouble(case: Case, cable: Cable, frames: Frames) -> tuple[bool | None, str]:
@@ -222,16 +225,15 @@ def trouble(case: Case, cable: Cable, frames: Frames) -> tuple[bool | None, str]
     The first value is None if only some frames pass. The description is empty if the link has no effect.
     """
     if why := case.scene.down(cable, case.at_s):
-        return False, f"the cable {cable} is {why}"
+        return False, f"the link {cable} has been {why}"
     impairments, step = case.scene.impairments(cable.near, case.at_s)
-    since = f" since {moment(step.at_s)} (line {step.action.line})" if step is not None else ""
+    since = f", starting at {moment(step.at_s)} (line {step.action.line})" if step is not None else ""
     concerned = [one for one in impairments if frames.meant_by(one)]
     for one in concerned:
         if one.loss == 1:
-            lost = f"all {one.frames}" if one.frames else "every frame"
-            return False, f"the cable {cable} loses {lost}{since}"
+            return False, f"the link {cable} drops all {one.frames or 'frames'}{since}"
     if not concerned:
         return True, ""
     chance = any(one.loss or one.rate_bit_s for one in concerned)
     effects = "; ".join(str(one) for one in concerned)
-    return (None if chance else True), f"the cable {cable} is impaired{since}: {effects}"
+    return (None if chance else True), f"the link {cable} is impaired ({effects}){since}"

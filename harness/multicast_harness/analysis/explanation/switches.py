@@ -13,15 +13,16 @@ from ipaddress import ip_address
 from typing import assert_never
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._reasons import cause_of_drop, root_cause, root_causes, sentences
 from multicast_harness.analysis.explanation.members import no_member
 from multicast_harness.analysis.explanation.model import Hop, HopKind
 from multicast_harness.analysis.explanation.queriers import no_query_ever, response_time_s, stopped_by
 from multicast_harness.analysis.explanation.receiver_groups import not_reported, not_wanted
 from multicast_harness.analysis.explanation.routers import no_router_port
 from multicast_harness.analysis.explanation.subject import Case
-from multicast_harness.analysis.observations.causes import after_colon
+from multicast_harness.analysis.observations.causes import in_brackets
 from multicast_harness.analysis.observations.model import TableLine
-from multicast_harness.analysis.observations.phrases import moment, names
+from multicast_harness.analysis.observations.phrases import count, moment, names
 from multicast_harness.analysis.observations.switch_log import Tables
 from multicast_harness.net.protocols.causes import NO_CAUSE, CauseKind
 from multicast_harness.net.protocols.dialect import never_pruned
@@ -44,44 +45,49 @@ from multicast_harness.scenario.source.duration import text as seconds
 Finding = tuple[str, Iterator[str], str]
 """A description of the decision, the chain of reasons behind it, and the cited rule."""
 _MOST_REASONS = 5
-"""The maximum number of reasons shown. The longest known chain has four."""
+"""The maximum number of reasons shown as evidence. The stated cause is derived from the whole chain."""
 
 
 def switch_hop(case: Case, switch: str, port: str) -> Hop:
     """Return the switch's decision about forwarding the datagram through ``port``."""
     config = case.behaviour(switch)
     if config is None:
-        return _hop(
-            switch, port, ForwardingRule.NOT_SNOOPING, "knows no MLD: it floods every group of IPv6", ""
+        why = f"{switch} does not support MLD snooping and floods all IPv6 multicast"
+        return Hop(
+            kind=HopKind.SWITCH,
+            device=switch,
+            port=port,
+            passes=True,
+            why=why,
+            cause=sentences(case.scene, why),
         )
     tables = case.tables(switch)
     plane = forwarding(case.scene.switches[switch], config, tables)
     rule = plane.rule(case.stream.group, ip_address(case.source), port)
-    at_port = _PortRules(case, switch, port, config, tables, plane)
-    why, because, cited = at_port.explain(rule)
-    known = _knew(case, tables, plane)
-    return _hop(switch, port, rule, why, cited, tuple(because)[:_MOST_REASONS], known)
-
-
-def _hop(
-    switch: str,
-    port: str,
-    rule: ForwardingRule,
-    why: str,
-    cited: str,
-    because: tuple[str, ...] = (),
-    knew: str = "",
-) -> Hop:
+    why, because, cited = _PortRules(case, switch, port, config, tables, plane).explain(rule)
+    reasons = tuple(because)
     return Hop(
         kind=HopKind.SWITCH,
         device=switch,
         port=port,
         passes=rule.passes,
         why=why,
-        because=because,
+        because=tuple(map(str, reasons[:_MOST_REASONS])),
         rule=cited,
-        knew=knew,
+        knew=_knew(case, tables, plane),
+        cause=_cause(case, rule, why, reasons),
     )
+
+
+def _cause(case: Case, rule: ForwardingRule, why: str, reasons: tuple[str, ...]) -> str:
+    """State the cause of a switch's decision in complete sentences."""
+    scene = case.scene
+    causes = root_causes(scene, reasons)
+    if rule.passes or rule is ForwardingRule.SOURCE_REFUSED:
+        return sentences(scene, why, causes)
+    if rule is ForwardingRule.SPARED:  # the exclusion is a cause in itself
+        return sentences(scene, cause_of_drop(scene, why, reasons) if causes else "", why)
+    return cause_of_drop(scene, why, reasons)
 
 
 def forwarding(switch: PlanSwitch, config: SnoopingConfig, tables: Tables) -> ForwardingTables:
@@ -126,7 +132,7 @@ def read_filter(text: str) -> SourceFilter:
 
 
 def _knew(case: Case, tables: Tables, plane: ForwardingTables) -> str:
-    """Summarise the tables for the group: ``members p1 p4; router ports none; querier none``."""
+    """Summarise the tables for the group: ``member ports: p1 p4; router ports: none; querier: none``."""
     if not plane.snooping:
         return ""
     members = tuple(
@@ -134,8 +140,8 @@ def _knew(case: Case, tables: Tables, plane: ForwardingTables) -> str:
         for port in tables.groups.get(case.group, ())
     )
     return (
-        f"members {names(members)}; router ports {names(tables.router_ports)}; "
-        f"querier {tables.querier or 'none'}"
+        f"member ports: {names(members)}; router ports: {names(tables.router_ports)}; "
+        f"querier: {tables.querier or 'none'}"
     )
 
 
@@ -158,7 +164,7 @@ class _PortRules:
         self._tables = tables
         self._plane = plane
         self._planned = case.scene.switches[switch]
-        self._place = case.towards(switch, port)
+        self._place = f"port {case.towards(switch, port)} on {switch}"
         self._protocol = case.protocol
 
     def explain(self, rule: ForwardingRule) -> Finding:
@@ -193,53 +199,56 @@ class _PortRules:
             if line is not None and line.cause.kind is CauseKind.CROWDED:
                 return self._crowded(line)
             return f"{self._place} is a router port", self._since(line), cited
-        why = f"{self._place} is no member of {self._case.group} and no router port; members are elsewhere"
-        if self._case.group in self._tables.deserted:
+        group = self._case.group
+        why = f"{self._place} is neither a member port for {group} nor a router port"
+        if group in self._tables.deserted:
             why = (
-                f"{self._place} is no router port, and {self._case.group} goes nowhere else: it counts as "
-                "registered until it is forgotten, although its last member has left"
+                f"{self._place} is not a router port, and {group} is forwarded only to router ports because "
+                "it remains registered for a while after its last member has left"
             )
         return why, self._lacking(), cited
 
     def _crowded(self, line: TableLine) -> Finding:
-        most = self._config.most_groups_per_port
-        why = f"{self._place} gets every group since {moment(line.at_s)}: it has more than {most}"
+        limit = count(self._config.most_groups_per_port, "group")
+        why = (
+            f"{self._place} exceeded its limit of {limit} at {moment(line.at_s)} and now receives all groups"
+        )
         return why, iter(()), self._setting("most_groups_per_port")
 
     def _of_nobody(self, rule: ForwardingRule) -> Finding:
-        nobody = f"nobody is a member of {self._case.group} here, and such a group"
+        no_members = f"{self._switch} has no members for {self._case.group}"
         match rule:
             case ForwardingRule.UNREGISTERED_FLOODS:
                 cited = self._setting("unregistered", "flood_until")
-                return f"{nobody} floods", self._unregistered(), cited
+                return f"{no_members} and floods unregistered groups", self._unregistered(), cited
             case ForwardingRule.UNREGISTERED_TO_ROUTERS:
                 routers = names(self._tables.router_ports)
-                why = f"{nobody} goes to router ports only ({routers})"
+                why = f"{no_members} and forwards unregistered groups only to router ports ({routers})"
                 return why, self._lacking(), self._setting("unregistered")
             case _:
-                return f"{nobody} is dropped", self._lacking(), self._setting("unregistered")
+                why = f"{no_members} and drops unregistered groups"
+                return why, self._lacking(), self._setting("unregistered")
 
     def _setting(self, name: str, *more: str) -> str:
         return rules.setting(self._planned, self._config, name, name, *more)
 
     def _since(self, line: TableLine | None) -> Iterator[str]:
         if line is not None and line.present:
-            when = "from the start" if line.at_s <= 0 else f"since {moment(line.at_s)}"
-            yield f"it is so {when}{after_colon(line.cause)}"
+            yield f"the table entry has existed {self._case.since(line.at_s)}{in_brackets(line.cause)}"
 
     def _floods(self) -> Finding:
-        mode, config = self._tables.mode, self._config
+        mode, config, switch = self._tables.mode, self._config, self._switch
         if not config.snooping:
-            of = "MLD " if self._protocol == "mld" else ""
-            return f"floods every group: {of}snooping is off", iter(()), self._setting("snooping")
-        if self._case.is_genuine(self._switch) and (hidden := self._hidden()):
+            why = f"{switch} floods all groups because {self._protocol.upper()} snooping is disabled"
+            return why, iter(()), self._setting("snooping")
+        if self._case.is_genuine(switch) and (hidden := self._hidden()):
             return hidden, iter(()), self._setting("flood_until")
         if self._waits_for_a_querier():
-            why = "floods every group as long as it knows no querier"
+            why = f"{switch} floods all groups until it detects a querier"
             return why, self._no_querier(), self._setting("flood_until")
         if mode is None:
-            return "floods every group: its snooping has not begun", iter(()), ""
-        return f"floods every group{after_colon(mode.cause)}", self._mode_since(), ""
+            return f"{switch} floods all groups because snooping has not started yet", iter(()), ""
+        return f"{switch} floods all groups{in_brackets(mode.cause)}", self._mode_since(), ""
 
     def _hidden(self) -> str:
         """Infer why a Linux bridge floods without reporting it.
@@ -248,7 +257,8 @@ class _PortRules:
         """
         room, known = self._config.most_groups, len(self._tables.groups)
         if 0 < room <= known:
-            return f"floods every group: more than the {room} groups that its table holds were reported"
+            limit = count(room, "group")
+            return f"{self._switch} floods all groups because its snooping table overflowed (limit: {limit})"
         lines = self._case.querier_lines(self._switch)
         if not lines or not lines[-1].present:
             return ""
@@ -256,7 +266,9 @@ class _PortRules:
         response_s = response_time_s(self._case, lines[-1].address)
         if self._case.at_s - began_s > response_s + 1.0:
             return ""
-        return f"floods every group: hosts have {seconds(response_s)} to answer the first query"
+        return (
+            f"{self._switch} floods all groups for {seconds(response_s)} while hosts answer the first query"
+        )
 
     def _waits_for_a_querier(self) -> bool:
         return self._config.flood_until is FloodUntil.QUERIER and not self._tables.querier
@@ -266,30 +278,31 @@ class _PortRules:
         if gone:
             last = gone[-1]
             querier = self._case.named(last.address)
-            yield f"querier {querier} is gone since {moment(last.at_s)}{after_colon(last.cause)}"
+            yield f"the querier {querier} has been absent since {moment(last.at_s)}{in_brackets(last.cause)}"
             device = self._case.scene.device_with(last.address)
             if device and self._case.scene.querier_of(device, self._case.at_s, self._protocol) is None:
-                yield f"{device}'s querier was {stopped_by(self._case, device)}"
+                yield root_cause(f"the querier on {device} was {stopped_by(self._case, device)}")
             return
         yield from no_query_ever(self._case, self._switch)
 
     def _mode_since(self) -> Iterator[str]:
         mode = self._tables.mode
         if mode is not None and mode.at_s > 0:
-            yield f"since {moment(mode.at_s)}"
+            yield f"flooding started at {moment(mode.at_s)}"
 
     def _never_pruned(self) -> Finding:
         group = self._case.stream.group
-        why = f"{group} is of the range that stays on a link, which goes to every port"
+        why = f"{self._switch} floods {group} to every port because the group is in the link-local range"
         if group.version == 6 and self._config.floods_link_groups:
             return why, iter(()), self._setting("floods_link_groups")
         if group.version == 6:
-            why = f"every node is in {group} and reports it to nobody, so it goes to every port"
+            why = f"{self._switch} floods {group} because all nodes join that group without a report"
         if self._config.lookup is Lookup.MAC and self._aliases_the_link():
             mac = multicast_mac(group).hex(":")
+            flooded = "ff02::1" if group.version == 6 else "a group in 224.0.0.0/24"
             why = (
-                f"looks groups up by MAC address, and {mac} of {group} is also that of "
-                f"{'ff02::1' if group.version == 6 else 'a group of 224.0.0.0/24'}, which goes to every port"
+                f"{self._switch} forwards by MAC address, and {group} shares {mac} with {flooded}, "
+                "which is always flooded"
             )
             return why, iter(()), self._setting("lookup")
         return why, iter(()), rules.LINK_GROUPS[self._protocol]
@@ -302,7 +315,7 @@ class _PortRules:
         case = self._case
         if self._port in self._tables.groups.get(case.group, ()):
             line = case.last_member_line(self._switch, self._port)
-            why = f"{self._place} is a member of {case.group}"
+            why = f"{self._place} is a member port for {case.group}"
             return why, self._still(line), rules.MEMBERS_AND_ROUTERS[self._protocol]
         mac = multicast_mac(case.stream.group)
         alias = next(
@@ -311,8 +324,8 @@ class _PortRules:
             if self._port in ports and multicast_mac(ip_address(group)) == mac
         )
         why = (
-            f"looks groups up by MAC address: {self._place} is a member of {alias}, which shares "
-            f"{mac.hex(':')} with {case.group}"
+            f"{self._place} is a member port for {alias}, which shares {mac.hex(':')} with {case.group}, "
+            "and the switch forwards by MAC address"
         )
         line = case.last_member_line(self._switch, self._port, alias)
         return why, self._since(line), self._setting("lookup")
@@ -324,35 +337,35 @@ class _PortRules:
         if line is not None and lives_s and self._case.at_s - line.at_s > lives_s and queries:
             last = queries[-1]
             who = f"{self._switch} itself" if last.sent else self._case.named(last.source)
-            yield f"it has not aged, since {who} asks; the last time at {moment(last.at_s)}"
+            yield f"queries from {who} keep the entry refreshed, most recently at {moment(last.at_s)}"
 
     def _refused(self) -> Finding:
         case = self._case
         wanted = self._tables.filters.get((case.group, self._port), "")
         mode, _, sources = wanted.partition(" ")
-        only = f"from {sources} only" if mode == "include" else f"from everybody but {sources}"
-        why = f"{self._place} wants {case.group} {only}, and this is from {case.named(case.source)}"
+        only = f"only from {sources}" if mode == "include" else f"from all sources except {sources}"
+        why = f"{self._place} accepts {case.group} {only}, but the sender is {case.named(case.source)}"
         line = case.last_member_line(self._switch, self._port)
         return why, self._since(line), rules.SOURCES[self._protocol]
 
     def _spared(self) -> Finding:
         """Explain that ``no_unregistered_ports`` excludes the port from flooding."""
         if not self._plane.snooping:
-            floods = "everything floods at the moment"
+            floods = "the switch is currently flooding all groups"
         elif self._config.never_prunes(self._case.stream.group):
-            floods = f"{self._case.group} floods"
+            floods = f"the switch always floods {self._case.group}"
         else:
-            floods = f"nobody is a member of {self._case.group} here, and such a group floods"
-        why = f"{floods}, but {self._place} is spared that (no_unregistered_ports)"
+            floods = f"the switch floods {self._case.group} as an unregistered group"
+        why = f"{floods}, but {self._place} is excluded from flooding (no_unregistered_ports)"
         return why, self._lacking(), rules.SET_BY_SCENARIO
 
     def _unregistered(self) -> Iterator[str]:
         """Yield when the port's membership ended, if it had one, and why flooding continues."""
         line = self._case.last_member_line(self._switch, self._port)
         if line is not None and not line.present:
-            yield f"{self._place} is no member since {moment(line.at_s)}{after_colon(line.cause)}"
+            yield f"{self._place} stopped being a member port at {moment(line.at_s)}{in_brackets(line.cause)}"
         if self._config.flood_until is FloodUntil.ROUTER_PORT:
-            yield "it floods until it knows a router port"
+            yield f"{self._switch} floods unregistered groups until it learns a router port"
 
     def _lacking(self) -> Iterator[str]:
         """Explain why the port is not among the datagram's egress ports.

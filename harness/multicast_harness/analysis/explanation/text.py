@@ -1,4 +1,4 @@
-"""Text rendering of explanations, with the outcome at the top and the root cause below the deciding hop.
+"""Text rendering of explanations: the outcome, then its cause, then the hops as evidence.
 
 Each hop is marked ``ok`` (passes), ``STOP`` (dropped), ``luck`` (random) or ``--`` (not reached). In a long
 path, intermediate hops that simply forward the datagram are omitted. All reports use the same lines.
@@ -31,14 +31,16 @@ class Told:
 
 
 def lines(found: Explanation) -> tuple[str, ...]:
-    """Render the explanation as uncoloured lines: a heading followed by the hops and their reasons."""
-    return (heading(found), *(f"  {line}" for line in hop_lines(found)))
+    """Render the explanation as uncoloured lines: the outcome, its cause, and the hops with their reasons."""
+    label = "cause" if found.delivered is False else "reason"
+    hops = (f"  {line}" for line in hop_lines(found) if line != found.summary)
+    return (heading(found), f"  {label}: {found.summary}", *hops)
 
 
 def heading(found: Explanation) -> str:
-    """Format the heading: ``n1 -> n3 239.192.1.1 at 300.0 s: it did not come``."""
-    fate = {True: "came", False: "did not come", None: "nobody watched whether it came"}[found.delivered]
-    return f"{found.sender} -> {found.receiver}  {found.group} at {moment(found.at_s)}: {fate}"
+    """Format the heading: ``n1 -> n3  239.192.1.1 at 300.0 s: not delivered``."""
+    outcome = {True: "delivered", False: "not delivered", None: "delivery not observed"}[found.delivered]
+    return f"{found.sender} -> {found.receiver}  {found.group} at {moment(found.at_s)}: {outcome}"
 
 
 def hop_lines(found: Explanation) -> tuple[str, ...]:
@@ -48,7 +50,7 @@ def hop_lines(found: Explanation) -> tuple[str, ...]:
     text: list[str] = []
     for hop in hops:
         text.append(f"{hop.sign:4}  {hop.place:{width}}  {hop.text}" if hop.place else f"...   {hop.text}")
-        text.extend(f"{_INDENT}{reason}" for reason in hop.reasons)
+        text.extend(f"{_INDENT}- {reason}" for reason in hop.reasons)
     return (*text, *surprise(found))
 
 
@@ -81,15 +83,15 @@ def _sign(hop: Hop, found: Explanation) -> str:
 
 def _reasons(hop: Hop) -> Iterator[str]:
     if hop.knew and not hop.passes:
-        yield f"it knew: {hop.knew}"
-    yield from (f"because {reason}" for reason in hop.because)
+        yield hop.knew
+    yield from hop.because
 
 
 def surprise(found: Explanation) -> Iterator[str]:
     """Yield a note if the observed outcome contradicts the hops."""
     stop = found.stopped_at
     if found.delivered and stop is not None and stop.kind is not HopKind.RECEIVER:
-        yield f"it came all the same: the records do not say how it passed {_place(stop)}"
+        yield f"The datagram was delivered, but the run's records do not show how it passed {_place(stop)}."
     elif found.delivered is False and all(hop.passes for hop in found.hops):
         yield found.summary
 
@@ -98,7 +100,7 @@ def _place(hop: Hop) -> str:
     if hop.kind is HopKind.SWITCH:
         return f"{hop.device}:{hop.port}"
     if hop.kind is HopKind.CABLE:
-        return "cable"
+        return "link"
     return hop.device
 
 

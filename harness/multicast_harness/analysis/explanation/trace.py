@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from multicast_harness.analysis.explanation._reasons import root_causes, sentences, with_chassis_names
 from multicast_harness.analysis.explanation.bonds import carries_since
 from multicast_harness.analysis.explanation.hosts import receiver_hop, sender_hop
 from multicast_harness.analysis.explanation.model import Explanation, Hop, HopKind
@@ -38,7 +39,7 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
     scene = Scene(history)
     number = _number(history, stream, at_s)
     due_s = max(stream.sent_at(number), 0.0) if number >= 0 else at_s
-    case = Case(scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s)
+    case = Case(scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between)
     delivered = _delivered(case, number)
     hops = _hops(case, number, delivered)
     member = stream.cast is Cast.UNICAST or not not_wanted(case)
@@ -56,7 +57,7 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
         at_s=due_s,
         hops=hops,
         delivered=delivered,
-        summary=_summary(hops, delivered, disturbed=bool(history.impaired_until(due_s))),
+        summary=with_chassis_names(scene, _summary(case, hops, delivered)),
     )
 
 
@@ -144,9 +145,15 @@ def _switch(case: Case, came_in: End, port: str) -> Hop:
     if case.stream.cast is Cast.MULTICAST:
         hop = switch_hop(case, switch, port)
         storm = dropped_in_a_storm(case, came_in) if hop.passes else ""
-        return replace(hop, passes=None, why=storm, because=(), rule="") if storm else hop
-    why = f"goes to {case.towards(switch, port)} by its MAC address"
-    return Hop(kind=HopKind.SWITCH, device=switch, port=port, passes=True, why=why)
+        if storm:
+            return replace(
+                hop, passes=None, why=str(storm), because=(), rule="", cause=root_causes(case.scene, [storm])
+            )
+        return hop
+    why = f"{switch} forwards the datagram to port {case.towards(switch, port)} by destination MAC address"
+    return Hop(
+        kind=HopKind.SWITCH, device=switch, port=port, passes=True, why=why, cause=sentences(case.scene, why)
+    )
 
 
 def _cable_hop(case: Case, cable: Cable) -> Hop:
@@ -156,29 +163,37 @@ def _cable_hop(case: Case, cable: Cable) -> Hop:
             mtu = case.scene.mtu(end)
             if case.packet > mtu + _TAG:
                 passes = False
-                longer = f"longer than the MTU of {end_words(end)}, {mtu}"
-                why = f"the packet of {case.packet} bytes is {longer}: dropped without a word"
+                why = (
+                    f"the packet of {case.packet} bytes exceeds the MTU of {mtu} on {end_words(end)} and is "
+                    "silently dropped"
+                )
                 break
-    return Hop(kind=HopKind.CABLE, device=cable.near.device, port=cable.near.port, passes=passes, why=why)
+    return Hop(
+        kind=HopKind.CABLE,
+        device=cable.near.device,
+        port=cable.near.port,
+        passes=passes,
+        why=why,
+        cause=sentences(case.scene, why),
+    )
 
 
 def _nowhere(case: Case) -> Hop:
     """Return the hop for hosts in unconnected networks, which may be two VLANs of one physical network."""
     scene = case.scene
     here, there = scene.hosts[case.sender].switch, scene.hosts[case.receiver].switch
-    return Hop(
-        kind=HopKind.CABLE,
-        device=here,
-        passes=False,
-        why=f"no cable leads from {here} to {there}",
-        because=tuple(_apart(scene.plan, here, there)),
-    )
+    why, reasons = f"there is no layer 2 path from {here} to {there}", tuple(_apart(scene.plan, here, there))
+    cause = sentences(scene, *(reasons or (why,)))
+    return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)
 
 
 def _apart(plan: Plan, here: str, there: str) -> Iterator[str]:
     near, far = plan.switch(here), plan.switch(there)
     if near.vlan != far.vlan:
-        yield f"they are two VLANs, {near.vlan} and {far.vlan}: nothing passes between them without a router"
+        yield (
+            f"the sender is in VLAN {near.vlan} and the receiver is in VLAN {far.vlan}, and no router "
+            "forwards between them"
+        )
         return
     if near.vlan is None:
         return
@@ -186,38 +201,38 @@ def _apart(plan: Plan, here: str, there: str) -> Iterator[str]:
     lanes = [link for link in plan.links if both & {chassis_of(link.a[0]), chassis_of(link.b[0])}]
     carried = sorted({vlan for link in lanes if (vlan := plan.switch(link.a[0]).vlan) is not None})
     if near.vlan in carried:
-        yield f"the links that carry VLAN {near.vlan} do not connect these two switches"
+        yield f"the links that carry VLAN {near.vlan} do not connect {near.chassis} to {far.chassis}"
     elif carried:
-        listed = ", ".join(map(str, carried))
-        yield f"the links on the way carry VLAN {listed} only, and this is VLAN {near.vlan}"
+        listed = f"VLAN{'s' if len(carried) > 1 else ''} {', '.join(map(str, carried))}"
+        yield f"the trunks of {near.chassis} and {far.chassis} carry only {listed}, not VLAN {near.vlan}"
 
 
-def _summary(hops: tuple[Hop, ...], delivered: bool | None, *, disturbed: bool) -> str:
-    """Summarise the deciding hop and its root cause in one sentence."""
+def _summary(case: Case, hops: tuple[Hop, ...], delivered: bool | None) -> str:
+    """State the cause of the observed outcome in complete sentences."""
     stop = next((hop for hop in hops if hop.passes is False), None)
-    receiver = hops[-1]
     if delivered:
-        last = _last_deciding(hops)
-        if stop is not None and stop is not receiver:
-            return f"it came although {_words(stop)}"
-        return f"it came: {_words(last)}"
+        if stop is not None and stop is not hops[-1]:
+            return f"The datagram was delivered although the run's records indicate a drop. {stop.cause}"
+        return _last_deciding(hops).cause or "Every hop forwards the datagram."
     if stop is not None:
-        return f"it did not come: {_words(stop)}" if delivered is False else _words(stop)
+        return stop.cause
     chance = next((hop for hop in hops if hop.passes is None), None)
     if chance is not None:
-        end = "got lost by chance" if delivered is False else "may get lost by chance"
-        return f"it {end}: {chance.why}"
+        outcome = (
+            "This datagram was probably lost there." if delivered is False else "Some datagrams may be lost."
+        )
+        return f"{chance.cause} {outcome}"
     if delivered is False:
-        doubt = "; this machine had lost or delayed frames by then" if disturbed else ""
-        return f"it did not come, although every hop lets it pass: the records do not say why{doubt}"
-    return f"every hop lets it pass: {_words(_last_deciding(hops))}"
+        return sentences(
+            case.scene,
+            "The cause is unknown: according to the run's records, every hop forwards the datagram.",
+            "This host had dropped or delayed frames earlier in the run."
+            if case.scene.history.impaired_until(case.at_s)
+            else "",
+        )
+    return sentences(case.scene, "every hop forwards the datagram", _last_deciding(hops).cause)
 
 
 def _last_deciding(hops: tuple[Hop, ...]) -> Hop:
     """Return the last switch hop, which forwarded the datagram onto the receiver's link."""
     return next((hop for hop in reversed(hops) if hop.kind is HopKind.SWITCH), hops[0])
-
-
-def _words(hop: Hop) -> str:
-    place = "" if hop.kind is HopKind.CABLE else f"{hop.device}: "
-    return place + "; ".join((hop.why, *hop.because[-1:]))

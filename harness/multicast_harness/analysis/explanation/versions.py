@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation.subject import Case
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
@@ -20,18 +21,21 @@ def unread_reports(case: Case, switch: str, port: str) -> Iterator[str]:
     if config is None or not reports or not (spoken := _too_new(config, reports[-1].what)):
         return
     older, place = _named(config, config.newest_version), case.towards(switch, port)
-    yield (
-        f"{switch} reads {older} at most, and the reports that come in at {place} are of "
-        f"{spoken}: it passes them on unread [{_rule(case, switch, config)}]"
+    yield root_cause(
+        f"{switch} supports versions up to {older}, so it forwards the {spoken} reports from port {place} "
+        "without learning from them",
+        _rule(case, switch, config),
     )
     queries = case.queries(switch)
     if not queries:
-        yield f"hosts report in {older} only when somebody asks in it, and nobody asks"
+        yield root_cause(
+            f"hosts fall back to {older} only after an {older} query, and {switch} has seen no query"
+        )
         return
     last = queries[-1]
     device = switch if last.sent else case.scene.device_with(last.source)
     if device and (asked := unread_queries(case, switch, device)):
-        yield f"hosts answer in the version in which they are asked, and {asked}"
+        yield root_cause(f"{asked}, and hosts answer in the same version")
 
 
 def unread_queries(case: Case, switch: str, device: str) -> str:
@@ -43,7 +47,7 @@ def unread_queries(case: Case, switch: str, device: str) -> str:
     querier = case.scene.querier_of(device, case.at_s, case.protocol)
     if config is None or querier is None or querier.version <= config.newest_version:
         return ""
-    return f"{device} asks in {_named(config, querier.version)}"
+    return f"{device} sends {_named(config, querier.version)} queries"
 
 
 def _too_new(config: SnoopingConfig, what: str) -> str:

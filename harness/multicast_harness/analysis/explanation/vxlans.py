@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from multicast_harness.analysis.explanation._reasons import root_cause, sentences
 from multicast_harness.analysis.explanation.model import Hop, HopKind
 from multicast_harness.analysis.explanation.subject import Case
 from multicast_harness.plan.types.model import Cast, PlanVxlan
@@ -25,14 +26,18 @@ def vxlan_hop(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
     sender, receiver = vxlan.hosts[came_in], vxlan.hosts[port]
     unknown = not to_many and not _know_each_other(case, vxlan, came_in, port)
     stop = _stop(case, vxlan, came_in, port, to_many=to_many or unknown)
-    to = f"{vxlan.group}, for {receiver}" if to_many else receiver
-    why = f"{sender} sends it in a packet of its own to {to}"
+    target = f"the underlay group {vxlan.group}" if to_many else receiver
+    why = f"{sender} encapsulates the datagram and sends it to {target}"
     if unknown:
-        why = f"{sender} has never heard {case.receiver}, so it sends it to {vxlan.group}"
+        why = f"{sender} has not learned the MAC address of {case.receiver}, so it floods the datagram"
+        why += f" to the underlay group {vxlan.group}"
     because: tuple[str, ...] = ()
+    cause = sentences(case.scene, why)
     if stop is not None:
-        lost = "is lost by chance" if stop.passes is None else "does not get there"
-        why, because = f"{why}, which {lost}", _words(stop)
+        lost = "may not reach" if stop.passes is None else "does not reach"
+        why, because = f"{why}, but the outer packet {lost} {receiver}", _words(stop)
+        underlay = f"the VXLAN traffic from {sender} {lost} {receiver} across the underlay network"
+        cause = sentences(case.scene, underlay, stop.cause)
     return Hop(
         kind=HopKind.SWITCH,
         device=vxlan.name,
@@ -41,6 +46,7 @@ def vxlan_hop(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
         why=why,
         because=because,
         rule=_BY_GROUP if to_many else "",
+        cause=cause,
     )
 
 
@@ -50,9 +56,13 @@ def lost_on_vxlan(case: Case, switch: str, came_in: str, port: str) -> tuple[str
     stop = None if vxlan is None else _stop(case, vxlan, came_in, port, to_many=True)
     if vxlan is None or stop is None:
         return ()
-    hosts = vxlan.hosts
-    lost = f"{switch} loses them: what {hosts[came_in]} sends to {vxlan.group} does not get to {hosts[port]}"
-    return (lost, *_words(stop))
+    lost = "may not reach" if stop.passes is None else "do not reach"
+    text = (
+        f"the VXLAN {switch} loses reports and queries because packets from {vxlan.hosts[came_in]} to the "
+        f"underlay group {vxlan.group} {lost} {vxlan.hosts[port]}"
+    )
+    statement = sentences(case.scene, text, stop.cause)
+    return (root_cause(text, statement=statement, includes_effect=True), *_words(stop))
 
 
 def _know_each_other(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> bool:
@@ -65,22 +75,24 @@ def _know_each_other(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> b
 
 
 def _words(stop: Hop) -> tuple[str, ...]:
-    places = {HopKind.CABLE: "", HopKind.RECEIVER: f"{stop.device} "}
-    place = places.get(stop.kind, f"{stop.device}: ")
-    return (f"{place}{stop.why}", *stop.because)
+    has_subject = stop.kind in {HopKind.CABLE, HopKind.SWITCH}
+    return (stop.why if has_subject else f"{stop.device} {stop.why}", *stop.because)
 
 
 def _stop(case: Case, vxlan: PlanVxlan, came_in: str, port: str, *, to_many: bool) -> Hop | None:
     """Return the first underlay hop that does not reliably pass the outer packet, or None."""
-    from multicast_harness.analysis.explanation.trace import hops_between  # noqa: PLC0415  this is a part of that walk
-
     stream = case.scene.plan.stream(vxlan.stream)
     if not to_many:
         stream = replace(stream, cast=Cast.UNICAST)
     hosts = vxlan.hosts
     receiver = hosts[port]
     if to_many and receiver in vxlan.on_port:
-        why = f"has joined {vxlan.group} on a port of its bridge, and what comes there is the bridge's"
-        return Hop(kind=HopKind.RECEIVER, device=receiver, passes=False, why=why)
+        why = (
+            f"joined {vxlan.group} on an interface that is a bridge port, so the bridge takes the packets "
+            "before the VXLAN device can receive them"
+        )
+        return Hop(kind=HopKind.RECEIVER, device=receiver, passes=False, why=why, cause=f"{receiver} {why}.")
+    if case.tracer is None:
+        return None
     carrier = replace(case, stream=stream, sender=hosts[came_in], receiver=receiver, enters_at="")
-    return next((hop for hop in hops_between(carrier) if not hop.passes), None)
+    return next((hop for hop in case.tracer(carrier) if not hop.passes), None)

@@ -15,14 +15,14 @@ _WAITS_FOR_QUERIER = {CauseKind.NO_QUERIER_KNOWN, CauseKind.FIRST_QUERY, CauseKi
 
 @dataclass(slots=True, kw_only=True)
 class Activity:
-    """What one switch did for one protocol. Forwarding counts only within the expectation's window."""
+    """The activity of one switch for one protocol. Forwarding counts only within the expectation's window."""
 
     withheld: bool = False
-    """A port on the path did not get a group."""
+    """A group was not forwarded to a port on the path."""
     unregistered: bool = False
     """A group on the path had no members at this switch."""
     needed_flooding: bool = False
-    """A port on the path got a group only because the switch flooded it."""
+    """A port on the path received a group only because the switch flooded it."""
     awaited_querier: bool = False
     """The switch flooded because it knew no querier or router port."""
     lacked_querier: bool = False

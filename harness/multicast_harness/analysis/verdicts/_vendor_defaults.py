@@ -46,7 +46,7 @@ class Evaluated:
 
 
 class Domain:
-    """The switches that are connected to the evaluated traffic, and what they did for one protocol."""
+    """The switches that are connected to the evaluated traffic, and their activity for one protocol."""
 
     def __init__(self, history: History, evaluated: Evaluated, dialect: Dialect) -> None:
         self._history = history

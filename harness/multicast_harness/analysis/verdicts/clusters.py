@@ -13,6 +13,8 @@ from multicast_harness.analysis.verdicts.pairs import Pair
 from multicast_harness.plan.types.model import Cast, ExpectCluster
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
+_STOPPED = "messages stopped arriving"
+
 
 def find_cluster(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
     """Check that the rings match the expectation.
@@ -23,7 +25,7 @@ def find_cluster(history: History, expectation: ExpectCluster, slack_s: float = 
     at = f"{cluster.name} at {phrases.moment(expectation.at_s)}"
     expected = f"{at}: {'; '.join(_wanted(expectation, cluster))}"
     wrong = tuple(_differences(history, expectation, cluster, expectation.at_s))
-    got = f"{at}: {'; '.join(wrong) or 'as written'}"
+    got = f"{at}: {'; '.join(wrong) or 'as expected'}"
     everybody = frozenset(cluster.hosts)
     if not wrong or (slack_s and _held_near(history, expectation, cluster, slack_s)):
         return Finding(
@@ -34,17 +36,32 @@ def find_cluster(history: History, expectation: ExpectCluster, slack_s: float = 
             receivers=everybody,
         )
     if _held_near(history, expectation, cluster, history.guard_s):
-        got = f"{got}, but the ring changed at that very moment"
+        got = f"{got}, but the ring changed too close to that time for a reliable result"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
     first = None if expectation.whole is False else _first_lost(history, cluster, expectation.at_s)
     return Finding(
         status=Status.FAILED,
         expected=expected,
         got=got,
+        conclusion=_conclusion(history, expectation, cluster, first),
         first=first,
         only_lost=not _is_more(history, expectation, cluster),
         receivers=everybody,
     )
+
+
+def _conclusion(
+    history: History, expectation: ExpectCluster, cluster: PlanCorosync, first: Violation | None
+) -> str:
+    """State how the cluster failed and, if known, when it started to lose messages."""
+    at = phrases.moment(expectation.at_s)
+    rings = (history.clusters.members(cluster.number, node, expectation.at_s) for node in cluster.hosts)
+    is_split = expectation.whole and any(set(members) != set(cluster.hosts) for members in rings)
+    state = f"is split at {at}" if is_split else f"is not in the expected state at {at}"
+    if first is None or first.what != _STOPPED:
+        return f'The cluster "{cluster.name}" {state}.'
+    cast, after = first.pair.stream.cast.value, phrases.elapsed(first.at_s)
+    return f'The cluster "{cluster.name}" starts losing {cast} messages after {after} and {state}.'
 
 
 def _wants_parts(expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
@@ -94,7 +111,7 @@ def _first_lost(history: History, cluster: PlanCorosync, at_s: float) -> Violati
                 pair = Pair(
                     stream=stream, sender=sender, receiver=receiver, parts=(), judged=flow.count - start
                 )
-                what = "messages no longer come" if start else "messages do not come"
+                what = _STOPPED if start else "messages do not arrive"
                 missing = row.count(0, lost, first_due(stream, at_s))
                 found.append((missing, Violation(pair=pair, number=number, arrived=False, what=what)))
     earliest_s = min((one.at_s for _, one in found), default=0.0)
@@ -105,7 +122,7 @@ def _first_lost(history: History, cluster: PlanCorosync, at_s: float) -> Violati
 def _cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:
     found = next(one for one in history.plan.tools if one.number == expectation.tool)
     if not isinstance(found, PlanCorosync):
-        raise TypeError(f"{found.name} forms no cluster")
+        raise TypeError(f"the tool {found.name} is not a corosync cluster")
     return found
 
 
@@ -117,10 +134,14 @@ def _held_near(history: History, expectation: ExpectCluster, cluster: PlanCorosy
 
 def _wanted(expectation: ExpectCluster, cluster: PlanCorosync) -> Iterator[str]:
     if expectation.whole is not None:
-        every = f"all {len(cluster.hosts)} nodes in one ring"
-        yield every if expectation.whole else f"not {every}"
+        total = len(cluster.hosts)
+        yield (
+            f"all {total} nodes are in one ring"
+            if expectation.whole
+            else f"the {total} nodes are not all in one ring"
+        )
     for node, members in expectation.members or ():
-        yield f"{node} is in a ring of {phrases.names(members)}"
+        yield f"{node} is in a ring with members {phrases.names(members)}"
     if expectation.quorate is not None:
         yield f"quorate: {phrases.names(expectation.quorate)}"
     if expectation.new_rings is not None:
@@ -162,9 +183,10 @@ def _in_words(rings: dict[str, tuple[str, ...]]) -> Iterator[str]:
     for node, members in rings.items():
         by_ring.setdefault(members, []).append(node)
     for members, nodes in by_ring.items():
+        subject = f"{phrases.listed(nodes, most=9)} {'is' if len(nodes) == 1 else 'are'}"
         if not members:
-            yield f"{phrases.names(tuple(nodes))}: in no ring"
+            yield f"{subject} not in any ring"
         elif members == tuple(nodes):
-            yield f"a ring of {phrases.names(members)}"
+            yield f"{subject} in a separate ring"
         else:
-            yield f"{phrases.names(tuple(nodes))}: in a ring of {phrases.names(members)}"
+            yield f"{subject} in a ring with members {phrases.names(members)}"

@@ -7,7 +7,14 @@ from dataclasses import replace
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.verdicts import phrases
-from multicast_harness.analysis.verdicts.finding import Finding, Violation, compose, unanswerable, unjudged
+from multicast_harness.analysis.verdicts.finding import (
+    Finding,
+    Violation,
+    compose,
+    rejected_by_kernel,
+    unanswerable,
+    unjudged,
+)
 from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.analysis.verdicts.pairs import Pair, Selection, select
 from multicast_harness.plan.types.model import ExpectDelivery, ExpectMatrix
@@ -57,7 +64,7 @@ def _wanted(least: float, most: float) -> str:
         return "all datagrams arrive"
     if least >= 1:
         return "no datagram arrives"
-    return f"every pair loses {phrases.bounds(least, most)}"
+    return f"every sender-receiver pair loses {phrases.bounds(least, most)} of its datagrams"
 
 
 def _got(least: float, losses: Sequence[tuple[Pair, int]], violations: Sequence[Violation]) -> str:
@@ -65,18 +72,20 @@ def _got(least: float, losses: Sequence[tuple[Pair, int]], violations: Sequence[
     if not violations:
         judged = sum(pair.judged for pair, _ in losses)
         missing = sum(missing for _, missing in losses)
-        return f"{total} as expected: {judged - missing} of {phrases.count(judged, 'datagram')} arrived"
+        return (
+            f"{judged - missing} of {phrases.count(judged, 'datagram')} arrived across {total}, as expected"
+        )
     if least >= 1:
         last_s = max(one.pair.stream.sent_at(one.pair.last_heard() or 0) for one in violations)
-        return f"{len(violations)} of {total} received datagrams, the last at {phrases.moment(last_s)}"
+        return f"{len(violations)} of {total} received datagrams, most recently at {phrases.moment(last_s)}"
     bad = {id(one.pair) for one in violations}
     wrong = [(pair, missing) for pair, missing in losses if id(pair) in bad]
     sign = -1 if all(one.arrived for one in violations) else 1
     pair, missing = max(wrong, key=lambda entry: sign * entry[1] / entry[0].judged)
-    kind = "lost datagrams" if least <= 0 else "outside this range"
+    kind = "lost datagrams" if least <= 0 else "had a loss outside this range"
     return (
-        f"{len(violations)} of {total} {kind}; worst {pair.sender} -> {pair.receiver}: "
-        f"{missing} of {pair.judged} lost ({phrases.share(missing / pair.judged)})"
+        f"{len(violations)} of {total} {kind}; the worst pair, {pair.sender} -> {pair.receiver}, "
+        f"lost {missing} of {pair.judged} ({phrases.share(missing / pair.judged)})"
     )
 
 
@@ -86,7 +95,7 @@ def find_matrix(history: History, expectation: ExpectMatrix) -> Finding:
     subject = replace(
         expectation.subject, senders=tuple(name for name in expectation.subject.senders if name in hears)
     )
-    expected = f"datagrams arrive as in the matrix {phrases.window(subject.from_s, subject.until_s)}"
+    expected = f"delivery matches the expected matrix {phrases.window(subject.from_s, subject.until_s)}"
     selection = select(history, subject)
     if nothing := unanswerable(selection, subject, expected, demands=False):
         return _refused(nothing, selection, hears)
@@ -114,9 +123,16 @@ def _refused(finding: Finding, selection: Selection, hears: dict[str, frozenset[
     refused = [one for one in selection.silent if one.error and hears[one.sender]]
     if not refused:
         return finding
-    who = phrases.names(tuple(dict.fromkeys(one.sender for one in refused)))
-    got = f"{finding.got}; {who} sent nothing: the kernel answered {refused[0].error}"
-    return replace(finding, status=Status.FAILED, got=got, only_lost=False)
+    senders = tuple(dict.fromkeys(one.sender for one in refused))
+    rejected = rejected_by_kernel(senders, refused[0].error, finding.expected)
+    return replace(
+        finding,
+        status=Status.FAILED,
+        got=f"{finding.got}; {rejected.got}",
+        conclusion=finding.conclusion or rejected.conclusion,
+        cause=rejected.cause,
+        only_lost=False,
+    )
 
 
 def _unjudged_cells(selection: Selection, hears: dict[str, frozenset[str]]) -> str:
@@ -127,17 +143,17 @@ def _unjudged_cells(selection: Selection, hears: dict[str, frozenset[str]]) -> s
         for name in sorted(names)
         if name != sender and (sender, name) not in judged
     )
-    return f"not judged: {', '.join(lacking[:4])}" if lacking else ""
+    return f"these pairs could not be evaluated: {', '.join(lacking[:4])}" if lacking else ""
 
 
 def _got_matrix(selection: Selection, violations: Sequence[Violation]) -> str:
     total = phrases.count(len(selection.pairs), "pair")
     if not violations:
-        return f"{total} as in the matrix"
+        return f"delivery matches the matrix for {total}"
     too_much = sum(one.arrived for one in violations)
     parts = []
     if len(violations) > too_much:
         parts.append(f"{len(violations) - too_much} lost datagrams")
     if too_much:
-        parts.append(f"{too_much} received datagrams that should not arrive")
-    return f"{len(violations)} of {total} not as in the matrix: {', '.join(parts)}"
+        parts.append(f"{too_much} received unexpected datagrams")
+    return f"delivery differs from the matrix for {len(violations)} of {total}: {', '.join(parts)}"

@@ -31,21 +31,25 @@ def find_found(history: History, expectation: ExpectFound, slack_s: float = 0.0)
     tool = _tool(history, expectation)
     wrong = tuple(_wrong(history, expectation, tool, slack_s))
     within = f"within {phrases.moment(expectation.within_s)}"
-    expected = f"{phrases.names(expectation.hosts)} find{'s' * (len(expectation.hosts) == 1)} "
+    expected = f"{phrases.names(expectation.hosts)} discover{'s' * (len(expectation.hosts) == 1)} "
     expected += f"{_whom(expectation, tool)} {within}"
     if not wrong:
         return Finding(
             status=Status.PASSED,
             expected=expected,
-            got="as written",
+            got="as expected",
             rests_on_absence=not expectation.others,
             receivers=frozenset(tool.hosts),
         )
     missing = [one for one in wrong if not one.found]
+    affected = phrases.listed(one.host for one in missing or wrong)
     return Finding(
         status=Status.FAILED,
         expected=expected,
         got="; ".join(_in_words(wrong)),
+        conclusion=f"Discovery does not find all expected peers {within} on {affected}."
+        if missing
+        else f"Discovery finds unexpected peers on {affected}.",
         first=_lost(history, tool, missing[0]) if missing else None,
         only_lost=len(missing) == len(wrong),
         receivers=frozenset(tool.hosts),
@@ -55,7 +59,7 @@ def find_found(history: History, expectation: ExpectFound, slack_s: float = 0.0)
 def _tool(history: History, expectation: ExpectFound) -> PlanDiscovery:
     found = next(one for one in history.plan.tools if one.number == expectation.tool)
     if not isinstance(found, PlanDiscovery):
-        raise TypeError(f"the nodes of {found.name} do not look for each other")
+        raise TypeError(f"the tool {found.name} does not perform node discovery")
     return found
 
 
@@ -82,10 +86,10 @@ def heard_at_s(history: History, tool: PlanDiscovery, host: str, peer: str) -> f
 
 def _whom(expectation: ExpectFound, tool: PlanDiscovery) -> str:
     if not expectation.others:
-        return "nobody"
+        return "no peers"
     others = {peer for host in expectation.hosts for peer in expectation.others if peer != host}
     everybody = {peer for host in expectation.hosts for peer in tool.peers_of(host)}
-    return "all others" if others == everybody else phrases.names(expectation.others)
+    return "all peers" if others == everybody else phrases.names(expectation.others)
 
 
 def _in_words(wrong: tuple[_Wrong, ...]) -> Iterator[str]:
@@ -93,10 +97,10 @@ def _in_words(wrong: tuple[_Wrong, ...]) -> Iterator[str]:
     for host in dict.fromkeys(one.host for one in wrong):
         never = tuple(one.peer for one in wrong if one.host == host and math.isinf(one.after_s))
         if never:
-            yield f"{host} does not find {phrases.names(never)}"
+            yield f"{host} never discovered {phrases.listed(never, most=9)}"
         for one in wrong:
             if one.host == host and not math.isinf(one.after_s):
-                yield f"{host} finds {one.peer} after {phrases.moment(one.after_s)}"
+                yield f"{host} discovered {one.peer} after {phrases.moment(one.after_s)}"
 
 
 def _lost(history: History, tool: PlanDiscovery, missing: _Wrong) -> Violation | None:
@@ -117,5 +121,5 @@ def _lost(history: History, tool: PlanDiscovery, missing: _Wrong) -> Violation |
     if stream is None:
         return None
     pair = Pair(stream=stream, sender=sender, receiver=receiver, parts=(), judged=1)
-    what = "the question does not come" if cast is Cast.MULTICAST else "the answer does not come"
+    what = "request lost" if cast is Cast.MULTICAST else "reply lost"
     return Violation(pair=pair, number=number, arrived=False, what=what)

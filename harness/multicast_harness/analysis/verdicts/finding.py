@@ -10,15 +10,16 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from multicast_harness.analysis.verdicts import phrases
+from multicast_harness.analysis.verdicts._conclusions import delivery_conclusion
 from multicast_harness.analysis.verdicts.model import Matrix, Reception, Status
 from multicast_harness.analysis.verdicts.pairs import Pair, Selection
 from multicast_harness.plan.types.model import Audience, Subject
 
 _AUDIENCES = {
-    Audience.MEMBERS: "there is no member other than the sender itself",
-    Audience.NON_MEMBERS: "no host that is not a member is watched",
-    Audience.ROUTER_PORTS: "no router is watched",
-    Audience.NAMED: "none of the named hosts can be watched",
+    Audience.MEMBERS: "the group has no members other than the sender",
+    Audience.NON_MEMBERS: "no host outside the group is monitored",
+    Audience.ROUTER_PORTS: "no router is monitored",
+    Audience.NAMED: "none of the named hosts can be monitored",
 }
 
 
@@ -47,6 +48,9 @@ class Finding:
     ``rests_on_absence`` means that the expectation passed because something was not delivered. ``only_lost``
     means that it failed solely because of missing datagrams. In both cases, drops on the test host that
     affect ``receivers`` make the result unreliable.
+
+    ``conclusion`` states a failure in one sentence. ``cause`` is set only if the cause is known without
+    tracing the datagram in ``first``.
     """
 
     status: Status
@@ -57,6 +61,19 @@ class Finding:
     rests_on_absence: bool = False
     only_lost: bool = False
     receivers: frozenset[str] = frozenset()
+    conclusion: str = ""
+    cause: str = ""
+
+
+def rejected_by_kernel(senders: tuple[str, ...], error: str, expected: str) -> Finding:
+    """Return the failure for senders whose kernel rejected all their datagrams with ``error``."""
+    return Finding(
+        status=Status.FAILED,
+        expected=expected,
+        got=f"{phrases.names(senders)} sent nothing because the kernel returned an error: {error}",
+        conclusion=f"No datagrams are sent by {phrases.listed(senders)}.",
+        cause=f'The kernel rejects them with the error "{error}".',
+    )
 
 
 def unanswerable(selection: Selection, subject: Subject, expected: str, *, demands: bool) -> Finding | None:
@@ -67,18 +84,20 @@ def unanswerable(selection: Selection, subject: Subject, expected: str, *, deman
     """
     silent = [one for one in selection.silent if one.error]
     if silent and demands:
-        who = phrases.names(tuple(dict.fromkeys(one.sender for one in silent)))
-        got = f"{who} sent nothing: the kernel answered {silent[0].error}"
-        return Finding(status=Status.FAILED, expected=expected, got=got)
+        senders = tuple(dict.fromkeys(one.sender for one in silent))
+        return rejected_by_kernel(senders, silent[0].error, expected)
     span = phrases.window(subject.from_s, subject.until_s)
     if not selection.due:
-        got = f"no datagram was due {span}, so there is nothing to judge"
+        got = f"no datagrams were scheduled {span}, so there is nothing to evaluate"
     elif not selection.sent:
-        answer = f", the kernel answered {silent[0].error}" if silent else ""
-        got = f"nothing was sent {span}, although {phrases.count(selection.due, 'datagram')} were due{answer}"
+        error = f"; the kernel returned an error: {silent[0].error}" if silent else ""
+        due = phrases.count(selection.due, "datagram")
+        got = f"nothing was sent {span}, although the schedule contains {due}{error}"
     elif not selection.pairs:
-        why = f"{_AUDIENCES[subject.audience]}, or every datagram was too close to a step of the timeline"
-        got = f"no receiver to judge {span}: {why}"
+        got = (
+            f"there is no receiver to evaluate {span}: either {_AUDIENCES[subject.audience]}, or every "
+            "datagram was sent too close to a timeline step"
+        )
     else:
         return None
     return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
@@ -93,7 +112,7 @@ def unjudged(selection: Selection, subject: Subject, *, demands: bool) -> str:
         judged = {pair.receiver for pair in selection.pairs}
         lacking = tuple(name for name in subject.names if name not in judged and subject.senders != (name,))
         if lacking:
-            return f"{phrases.names(lacking)} could not be watched"
+            return f"{phrases.names(lacking)} could not be monitored"
     return ""
 
 
@@ -120,6 +139,7 @@ def compose(
         status=status,
         expected=expected,
         got=got,
+        conclusion=delivery_conclusion(selection, violations) if violations else "",
         matrix=matrix_of(selection, violations),
         first=min(violations, key=lambda one: one.at_s, default=None),
         rests_on_absence=rests_on_absence,

@@ -54,7 +54,7 @@ def losses(history: History, until_s: float, receivers: frozenset[str] | None) -
     if not counts:
         return ""
     places = ", ".join(sorted(counts))
-    return f"this machine dropped {phrases.count(counts.total(), 'frame')} ({places}) while it ran"
+    return f"this host dropped {phrases.count(counts.total(), 'frame')} during the run ({places})"
 
 
 def _place(record: Impaired) -> str:
@@ -69,6 +69,11 @@ def lateness_s(history: History, until_s: float) -> float:
     return max(late, default=0.0)
 
 
+def scheduling_delay(slack_s: float) -> str:
+    """Describe a scheduling delay of ``slack_s`` on the test host."""
+    return f"this host had a scheduling delay of {phrases.moment(slack_s)} (scenario time)"
+
+
 def overflowed(history: History, slack_s: float) -> str:
     """Return a message if a burst could have overflowed a rate-limited link, otherwise an empty string.
 
@@ -81,22 +86,21 @@ def overflowed(history: History, slack_s: float) -> str:
     bytes_s = sum(len(one.senders) * (one.size + _HEADERS) / one.period_s for one in plan.streams)
     if not queues or bytes_s * slack_s < min(queues) / 2:
         return ""
-    burst = "a narrow cable received a burst"
-    return f"this machine ran {phrases.moment(slack_s)} late (scenario time), and {burst}"
+    return f"{scheduling_delay(slack_s)}, and the resulting burst may have overflowed a rate-limited link"
 
 
 def outlasted_token(history: History, expectation: Expectation, slack_s: float) -> str:
     """Return a message if a scheduling delay could have broken a ring, otherwise an empty string."""
     if not isinstance(expectation, ExpectCluster):
         return ""
-    from multicast_harness.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most have no cluster
+    from multicast_harness.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
     cluster = next(one for one in history.plan.tools if one.number == expectation.tool)
     assert isinstance(cluster, PlanCorosync)
     if slack_s < cluster.token_s:
         return ""
-    late = f"this machine ran {phrases.moment(slack_s)} late (scenario time)"
-    return f"{late}, and a ring breaks when its token is {phrases.moment(cluster.token_s)} late"
+    timeout = phrases.moment(cluster.token_s)
+    return f"{scheduling_delay(slack_s)}, which is enough to trigger the corosync token timeout of {timeout}"
 
 
 def last_moment_s(expectation: Expectation) -> float:

@@ -24,6 +24,7 @@ from multicast_harness.analysis.verdicts.host_load import (
     losses,
     outlasted_token,
     overflowed,
+    scheduling_delay,
 )
 from multicast_harness.analysis.verdicts.load import find_load
 from multicast_harness.analysis.verdicts.model import Matrix, Reception, Status, Verdict, Wrong
@@ -93,8 +94,8 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
         )
     status, machine = finding.status, ""
     if doubt := _doubt(history, expectation, finding):
-        status, machine = Status.INCONCLUSIVE, f"{doubt}, so there is no verdict on the scenario"
-    first, cause = finding.first, ""
+        status, machine = Status.INCONCLUSIVE, f"{doubt}, so the result is inconclusive"
+    first, cause = finding.first, finding.cause
     explanation: Explanation | None = None
     if first is not None:
         explanation = _explained(history, first)
@@ -110,11 +111,12 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
         first_wrong=None if first is None else _wrong(first),
         explanation=explanation,
         cause=cause,
+        conclusion=finding.conclusion if status is Status.FAILED else "",
         machine=machine,
     )
 
 
-def _find(  # noqa: PLR0911  one a kind of expectation
+def _find(  # noqa: PLR0911  one return per kind of expectation
     history: History, expectation: Expectation, slack_s: float = 0.0
 ) -> Finding:
     match expectation:
@@ -137,11 +139,11 @@ def _find(  # noqa: PLR0911  one a kind of expectation
         case ExpectReport():
             return find_report(history, expectation, slack_s)
         case ExpectCluster():
-            from multicast_harness.analysis.verdicts.clusters import find_cluster  # noqa: PLC0415  most have no cluster
+            from multicast_harness.analysis.verdicts.clusters import find_cluster  # noqa: PLC0415  most plans have no cluster
 
             return find_cluster(history, expectation, slack_s)
         case ExpectFound():
-            from multicast_harness.analysis.verdicts.discovery import find_found  # noqa: PLC0415  most have no such nodes
+            from multicast_harness.analysis.verdicts.discovery import find_found  # noqa: PLC0415  most plans have no discovery
 
             return find_found(history, expectation, slack_s)
         case _:
@@ -154,10 +156,11 @@ def _too_short(history: History, expectation: Expectation) -> str:
     if history.complete or needed_s <= history.known_until_s + _SAME_S:
         return ""
     ended = history.ended
-    how = "its records have no end" if ended is None else ended.status
+    how = "the records are incomplete" if ended is None else ended.status
     why = f": {ended.detail}" if ended is not None and ended.detail else ""
     ended_at = phrases.moment(history.last_at_s)
-    return f"the run ended at {ended_at}, before {phrases.moment(needed_s)} ({how}{why})"
+    needed = phrases.moment(needed_s)
+    return f"the run ended at {ended_at} ({how}{why}), but the expectation needs data up to {needed}"
 
 
 def _doubt(history: History, expectation: Expectation, finding: Finding) -> str:
@@ -178,7 +181,7 @@ def _doubt(history: History, expectation: Expectation, finding: Finding) -> str:
                 slack_s
                 and _find(history, loosened(expectation, slack_s), slack_s).status is not Status.FAILED
             ):
-                return f"this machine ran {phrases.moment(slack_s)} late (scenario time)"
+                return scheduling_delay(slack_s)
             if not slack_s or not finding.only_lost:
                 return ""
             return overflowed(history, slack_s) or outlasted_token(history, expectation, slack_s)
@@ -193,7 +196,7 @@ def _explained(history: History, first: Violation) -> Explanation:
 
     A datagram lost just as a switch's tables change is explained by the tables after the change.
     """
-    from multicast_harness.analysis.explanation import explain  # noqa: PLC0415  most expectations hold
+    from multicast_harness.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
 
     pair, stream = first.pair, first.pair.stream
     found = explain(history, stream, pair.sender, pair.receiver, first.at_s)

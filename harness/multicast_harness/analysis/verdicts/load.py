@@ -58,9 +58,8 @@ def _got(shares: dict[str, tuple[float, int, int]], most: float, violations: lis
     pick = min if lowest else max
     worst = pick(wrong or shares, key=lambda host: shares[host][0])
     value, reached, judged = shares[worst]
-    who = (
-        f"{len(wrong)} of {phrases.count(len(shares), 'host')} outside this range; worst"
-        if wrong
-        else "worst host"
-    )
-    return f"{who} {worst}: {reached} of {phrases.count(judged, 'datagram')} ({phrases.share(value)})"
+    received = f"received {reached} of {phrases.count(judged, 'datagram')} ({phrases.share(value)})"
+    if not wrong:
+        return f"the worst host, {worst}, {received}"
+    total = phrases.count(len(shares), "host")
+    return f"the share is outside this range on {len(wrong)} of {total}; the worst host, {worst}, {received}"

@@ -63,9 +63,10 @@ class Verdict:
     ``expected`` and ``got`` are phrases for display. ``matrix`` and ``first_wrong`` are None where they do
     not apply, as in an expectation about switch tables. ``explanation`` explains ``first_wrong``.
 
-    ``cause`` is a one-sentence summary of the explanation or, for an expectation about tables, their last
-    change. It is empty if nothing is wrong. ``machine`` describes the drops or delays on the test host if
-    they made the verdict inconclusive.
+    ``conclusion`` states a failure in one sentence, and is empty unless the status is FAILED. ``cause``
+    states its cause in complete sentences, and is empty if none is known. For an expectation about tables,
+    ``cause`` is their last change instead. ``machine`` describes the drops or delays on the test host if they
+    made the verdict inconclusive.
     """
 
     expectation: Expectation
@@ -79,6 +80,7 @@ class Verdict:
     machine: str = ""
     assumptions: tuple[Assumption, ...] = ()
     """The conditional assumptions of the plan that this verdict depends on."""
+    conclusion: str = ""
 
 
 def _assumptions_of(plan: Plan, verdicts: Iterable[Verdict]) -> tuple[Assumption, ...]:

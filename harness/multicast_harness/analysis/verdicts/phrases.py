@@ -2,10 +2,41 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from multicast_harness.analysis.observations.phrases import change, count, moment, names
 from multicast_harness.plan.types.model import UNBOUNDED
 
-__all__ = ["bounds", "change", "count", "moment", "names", "number_bounds", "share", "window"]
+__all__ = [
+    "bounds",
+    "change",
+    "count",
+    "elapsed",
+    "listed",
+    "moment",
+    "names",
+    "number_bounds",
+    "share",
+    "window",
+]
+
+_MAX_LISTED = 5
+_MINUTES_FROM_S = 120.0
+
+
+def elapsed(duration_s: float) -> str:
+    """Format a duration for a headline: ``45 s``, or ``about 5.5 minutes`` to the nearest half minute."""
+    if duration_s < _MINUTES_FROM_S:
+        return moment(duration_s).replace(".0 s", " s")
+    return f"about {round(duration_s / 30) / 2:g} minutes"
+
+
+def listed(hosts: Iterable[str], most: int = _MAX_LISTED) -> str:
+    """Format distinct names for a sentence: ``n1, n2 and n3``, ``n1, n2, n3, n4 and 6 other hosts``."""
+    shown = list(dict.fromkeys(hosts))
+    if len(shown) > most:
+        shown[most - 1 :] = [f"{len(shown) - most + 1} other hosts"]
+    return " and ".join(filter(None, (", ".join(shown[:-1]), *shown[-1:])))
 
 
 def window(from_s: float, until_s: float) -> str:

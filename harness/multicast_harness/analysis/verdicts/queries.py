@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from multicast_harness.analysis.explanation.missing_queries import why_not_asked
+from multicast_harness.analysis.explanation._reasons import sentences
 from multicast_harness.analysis.explanation.network_state import Scene
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Queried
@@ -22,18 +22,19 @@ def find_queries(history: History, expectation: ExpectQueries, slack_s: float = 
     nor outside it.
     """
     least, most = expectation.count
-    to = f"to {phrases.names(expectation.hosts)} {phrases.window(expectation.from_s, expectation.until_s)}"
-    expected = f"{phrases.number_bounds(least, most)} {_meant(expectation)} {to}"
+    window = phrases.window(expectation.from_s, expectation.until_s)
+    number = phrases.number_bounds(least, most)
+    expected = f"{number} {_meant(expectation)} at {phrases.names(expectation.hosts)} {window}"
     hosts = frozenset(expectation.hosts)
     if unheard := tuple(host for host in expectation.hosts if host not in history.plan.asked_hosts):
-        got = f"in this run nobody listened for queries at {phrases.names(unheard)}"
+        got = f"this run did not record queries at {phrases.names(unheard)}"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
     wrong = [host for host in expectation.hosts if not _holds(history, expectation, host, 0.0)]
     if not wrong:
         return Finding(
             status=Status.PASSED,
             expected=expected,
-            got=f"{phrases.names(expectation.hosts)} as expected",
+            got=f"{phrases.names(expectation.hosts)} received the expected number of queries",
             rests_on_absence=least == 0,
             receivers=hosts,
         )
@@ -41,12 +42,35 @@ def find_queries(history: History, expectation: ExpectQueries, slack_s: float = 
     if slack_s and all(_holds(history, expectation, host, slack_s) for host in wrong):
         return Finding(status=Status.PASSED, expected=expected, got=got)
     if all(_holds(history, expectation, host, history.guard_s) for host in wrong):
-        got = f"{got}; but one came at the very moment when the window begins or ends"
+        got = f"{got}; however, a query arrived too close to the edge of the window for a reliable count"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
     too_few = all(_count(history, expectation, host, 0.0) < least for host in wrong)
+    amount = "Too few" if too_few else "An unexpected number of"
     return Finding(
-        status=Status.FAILED, expected=expected, got=got, only_lost=too_few, receivers=frozenset(wrong)
+        status=Status.FAILED,
+        expected=expected,
+        got=got,
+        conclusion=f"{amount} {_meant(expectation)} reach {phrases.listed(wrong)}.",
+        cause=_cause(history, expectation, wrong),
+        only_lost=too_few,
+        receivers=frozenset(wrong),
     )
+
+
+def _cause(history: History, expectation: ExpectQueries, hosts: Sequence[str]) -> str:
+    """Explain why hosts received no general query at all. Return an empty string if this does not apply."""
+    if expectation.group or not expectation.count[0]:
+        return ""
+    from multicast_harness.analysis.explanation.missing_queries import why_not_asked  # noqa: PLC0415  only for failures
+
+    scene = Scene(history)
+    reasons = (
+        reason
+        for host in hosts
+        if all(query.group for query in _came(history, expectation, host, 0.0))
+        for reason in why_not_asked(scene, host, expectation.dialect, expectation.until_s)
+    )
+    return sentences(scene, *reasons)
 
 
 def _holds(history: History, expectation: ExpectQueries, host: str, slack_s: float) -> bool:
@@ -80,29 +104,35 @@ def _is_meant(query: Queried, expectation: ExpectQueries) -> bool:
 
 
 def _meant(expectation: ExpectQueries) -> str:
-    """Describe the expected queries, for example ``general queries of IGMPv3 from r1``."""
+    """Describe the expected queries, for example ``IGMPv3 general queries from r1``."""
     kind = f"queries for {expectation.group}" if expectation.group else "general queries"
     version = "" if expectation.version is None else f"v{expectation.version}"
     source = f" from {expectation.source}" if expectation.source else ""
-    return f"{kind} of {expectation.dialect.name}{version}{source}"
+    return f"{expectation.dialect.name}{version} {kind}{source}"
 
 
 def _instead(history: History, expectation: ExpectQueries, host: str) -> str:
     """Describe how many matching queries arrived, and any other queries for the same group.
 
-    For example: ``got none, but 3 of IGMPv2 from r2 (10.77.255.2)``.
+    For example: ``received no matching queries, plus 3 IGMPv2 queries from r2 (10.77.255.2)``.
     """
     scene, group = Scene(history), str(expectation.group or "")
     found = [one for one in _came(history, expectation, host, 0.0) if one.group == group]
     others = Counter(_kind(one, scene) for one in found if not _is_meant(one, expectation))
-    rest = " and ".join(f"{number} {kind}" for kind, number in others.items())
-    if found or group or not expectation.count[0]:
-        return f"got {len(found) - others.total() or 'none'}{f', but {rest}' if rest else ''}"
-    reasons = why_not_asked(scene, host, expectation.dialect, expectation.until_s)
-    return f"got none{': ' if reasons else ''}{', because '.join(reasons)}"
+    matching = len(found) - others.total()
+    received = f"received {_queries(matching, 'matching')}"
+    rest = " and ".join(
+        f"{_queries(number, version)} from {source}" for (version, source), number in others.items()
+    )
+    return f"{received}, {'plus' if matching else 'but'} {rest}" if rest else received
 
 
-def _kind(query: Queried, scene: Scene) -> str:
+def _queries(number: int, kind: str) -> str:
+    return f"{number or 'no'} {kind} {'query' if number == 1 else 'queries'}"
+
+
+def _kind(query: Queried, scene: Scene) -> tuple[str, str]:
+    """Return the protocol version and the source of a query, formatted for display."""
     device = scene.device_with(query.source)
     source = f"{device} ({query.source})" if device else query.source
-    return f"of {query.protocol.upper()}v{query.version} from {source}"
+    return f"{query.protocol.upper()}v{query.version}", source

@@ -41,7 +41,7 @@ class _Report:
     @property
     def of(self) -> str:
         """A label that names the reporting host and the peer."""
-        return f"{self.host}'s about {self.peer}" if self.peer else f"{self.host}'s"
+        return f"on {self.host} for {self.peer}" if self.peer else f"on {self.host}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -64,8 +64,9 @@ def find_report(history: History, expectation: ExpectReport, slack_s: float = 0.
     reports = tuple(_reports(history, expectation))
     going_on = [host for host in expectation.hosts if history.tools.ended(tool.number, host) is None]
     if going_on:
-        got = f"{tool.name} did not end on {phrases.names(tuple(going_on))}"
-        return Finding(status=Status.FAILED, expected=expected, got=got)
+        got = f"{tool.name} did not finish on {phrases.names(tuple(going_on))}"
+        conclusion = f'The probe "{tool.name}" does not finish on {phrases.listed(going_on)}.'
+        return Finding(status=Status.FAILED, expected=expected, got=got, conclusion=conclusion)
     missed = math.ceil(slack_s / _period_s(history, expectation)) + 1 if slack_s else 0
     wrong = [
         one
@@ -78,6 +79,7 @@ def find_report(history: History, expectation: ExpectReport, slack_s: float = 0.
         status=Status.FAILED if wrong or statuses else Status.PASSED,
         expected=expected,
         got=_got(reports, wrong, statuses, expectation),
+        conclusion=_conclusion(expectation, tool, wrong) if wrong or statuses else "",
         matrix=_matrix(reports, wrong),
         first=min(violations, key=lambda one: one.at_s, default=None),
         rests_on_absence=_rests_on_absence(expectation),
@@ -86,7 +88,7 @@ def find_report(history: History, expectation: ExpectReport, slack_s: float = 0.
     )
 
 
-# --- what was reported ------------------------------------------------------------------------------------
+# --- reported statistics ------------------------------------------------------------------------------------
 
 
 def _reports(history: History, expectation: ExpectReport) -> Iterator[_Report]:
@@ -123,7 +125,7 @@ def _together(parts: Iterable[PeerAnswers]) -> PeerAnswers:
     return whole
 
 
-# --- what is wrong with it --------------------------------------------------------------------------------
+# --- comparison with the expected bounds --------------------------------------------------------------------
 
 
 def _period_s(history: History, expectation: ExpectReport) -> float:
@@ -155,12 +157,12 @@ def _wrong_of(report: _Report, expectation: ExpectReport) -> Iterator[_Wrong]:
         what = f"{phrases.count(duplicates, 'duplicate')}"
         yield _Wrong(report=report, what=what, arrived=duplicates > expectation.duplicates[1])
     if expectation.first is not None:
-        yield from _wrong_number(report, "first answer", heard.first, expectation.first)
+        yield from _wrong_number(report, "first reply", heard.first, expectation.first)
     if expectation.last_s is not None and not _in_time(heard.last_s, expectation.last_s):
         what = (
-            "no answer arrived"
+            "no reply arrived"
             if heard.last_s is None
-            else f"the last answer arrived at {phrases.moment(heard.last_s)}"
+            else f"the last reply arrived at {phrases.moment(heard.last_s)}"
         )
         late = heard.last_s is not None and heard.last_s > expectation.last_s[1]
         yield _Wrong(report=report, what=what, arrived=late)
@@ -181,16 +183,17 @@ def _wrong_loss(report: _Report, bounds: tuple[float, float]) -> Iterator[_Wrong
 
 def _lost(report: _Report) -> str:
     if not report.asked:
-        return "it never answered"
+        return "the peer never replied"
     lost = report.asked - report.heard.received
     last = report.heard.last_s
-    ended = f", the last one arrived at {phrases.moment(last)}" if last is not None and lost else ""
-    return f"{lost} of {phrases.count(report.asked, 'answer')} lost ({phrases.share(report.loss)}){ended}"
+    ended = f", and the last reply arrived at {phrases.moment(last)}" if last is not None and lost else ""
+    replies = "reply" if report.asked == 1 else "replies"
+    return f"{lost} of {report.asked} {replies} lost ({phrases.share(report.loss)}){ended}"
 
 
 def _wrong_number(report: _Report, name: str, value: int | None, bounds: tuple[int, int]) -> Iterator[_Wrong]:
     if value is None:
-        yield _Wrong(report=report, what=f"no {name}, since nothing arrived", arrived=False)
+        yield _Wrong(report=report, what=f"no value for {name} because nothing arrived", arrived=False)
     elif not _within(value, bounds):
         yield _Wrong(report=report, what=f"{name} {value}", arrived=True)
 
@@ -234,7 +237,7 @@ def _violation(history: History, expectation: ExpectReport, tool: PlanTool, wron
     if by_unicast is not None and (stream is None or _unicast_fails(history, expectation, report, number)):
         stream, sender, receiver = by_unicast, report.host, report.peer
     if stream is None:
-        raise ValueError(f"{tool.name} asks nobody: nothing that it reports of a peer is judged")
+        raise ValueError(f"{tool.name} sends no requests, so it has no per-peer statistics to evaluate")
     pair = Pair(stream=stream, sender=sender, receiver=receiver, parts=(), judged=report.asked)
     return Violation(pair=pair, number=_due(stream, number), arrived=wrong.arrived, what=wrong.what)
 
@@ -289,16 +292,29 @@ def _sign(report: _Report) -> model.Reception:
     return model.Reception.ALL if report.heard.received >= report.asked else model.Reception.SOME
 
 
-# --- words ------------------------------------------------------------------------------------------------
+# --- formatting ---------------------------------------------------------------------------------------------
+
+
+def _conclusion(expectation: ExpectReport, tool: PlanTool, wrong: Sequence[_Wrong]) -> str:
+    """State the failure in one sentence. ``wrong`` is empty if only an exit status is unexpected."""
+    if not wrong:
+        return f"The {tool.program} probe exits with an unexpected status."
+    most = 1.0 if expectation.loss is None else expectation.loss[1]
+    if lossy := [failure.report.host for failure in wrong if failure.report.loss > most + _ROUNDING]:
+        return (
+            f"The {tool.program} probe loses too many {expectation.cast} replies on {phrases.listed(lossy)}."
+        )
+    hosts = phrases.listed(failure.report.host for failure in wrong)
+    return f"The {tool.program} probe reports results outside the expected range on {hosts}."
 
 
 def _expected(expectation: ExpectReport, tool: PlanTool) -> str:
     wanted = []
     if expectation.loss is not None:
-        wanted.append(f"{phrases.bounds(*expectation.loss)} of {expectation.cast} answers lost")
+        wanted.append(f"{phrases.bounds(*expectation.loss)} of {expectation.cast} replies lost")
     for name, bounds in (
         ("duplicates", expectation.duplicates),
-        ("first answer", expectation.first),
+        ("first reply", expectation.first),
         ("distance", expectation.distance),
         ("size", expectation.size),
     ):
@@ -306,7 +322,7 @@ def _expected(expectation: ExpectReport, tool: PlanTool) -> str:
             wanted.append(f"{name} {phrases.number_bounds(*bounds)}")
     if expectation.last_s is not None:
         begin_s, end_s = expectation.last_s
-        wanted.append(f"the last answer between {phrases.moment(begin_s)} and {phrases.moment(end_s)}")
+        wanted.append(f"the last reply between {phrases.moment(begin_s)} and {phrases.moment(end_s)}")
     if expectation.status is not None:
         wanted.append(f"exit status {expectation.status}")
     return f"{tool.program} reports {', '.join(wanted)}"
@@ -321,7 +337,7 @@ def _got(
     parts = []
     if wrong:
         bad = len({(one.report.host, one.report.peer) for one in wrong})
-        parts.append(f"{bad} of {total} wrong, first {wrong[0].report.of}: {wrong[0].what}")
+        parts.append(f"{bad} of {total} out of range; first {wrong[0].report.of}: {wrong[0].what}")
     return "; ".join((*parts, *statuses))
 
 
@@ -334,7 +350,7 @@ def _summary(reports: Sequence[_Report], expectation: ExpectReport) -> str:
     last = [one.heard.last_s for one in reports if one.heard.last_s is not None]
     if expectation.last_s is not None and last:
         moments = dict.fromkeys((phrases.moment(min(last)), phrases.moment(max(last))))
-        told.append(f"the last answers at {' to '.join(moments)}")
+        told.append(f"last reply at {' to '.join(moments)}")
     if expectation.status is not None:
         told.append(f"exit status {expectation.status}")
     return ", ".join(told) or "as expected"

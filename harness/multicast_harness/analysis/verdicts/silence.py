@@ -8,7 +8,7 @@ ends, or when the receiver leaves the group. Datagrams that were never sent also
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
@@ -66,7 +66,7 @@ def find_silence(history: History, expectation: ExpectSilence) -> Finding:
     too_short = [one for one in longest if one.length_s < least_s - _ROUNDING_S]
     violations = [_violation(one, pairs[one.key], arrived=False) for one in too_long]
     violations += [_violation(one, pairs[one.key], arrived=True) for one in too_short]
-    return compose(
+    finding = compose(
         selection,
         violations,
         expected=expected,
@@ -74,13 +74,26 @@ def find_silence(history: History, expectation: ExpectSilence) -> Finding:
         rests_on_absence=least_s > 0,
         unjudged=unjudged(selection, subject, demands=False),
     )
+    return replace(finding, conclusion=_conclusion(too_long, too_short)) if violations else finding
+
+
+def _conclusion(too_long: Sequence[_Silence], too_short: Sequence[_Silence]) -> str:
+    hosts = phrases.listed(silence.receiver for silence in too_long or too_short)
+    if not too_long:
+        return f"The longest gap in traffic to {hosts} is shorter than expected."
+    longest_s = max(silence.length_s for silence in too_long)
+    return (
+        f"Traffic to {hosts} is interrupted for too long; the longest gap lasts {phrases.elapsed(longest_s)}."
+    )
 
 
 def _bounds(least_s: float, most_s: float) -> str:
+    least, most = phrases.moment(least_s), phrases.moment(most_s)
     if most_s >= UNBOUNDED:
-        return f"nobody is heard for at least {phrases.moment(least_s)}"
-    most = f"somebody is heard at least every {phrases.moment(most_s)}"
-    return f"{most}, and once nobody for {phrases.moment(least_s)}" if least_s else most
+        return f"each receiver has a gap in traffic of at least {least}"
+    if least_s:
+        return f"the longest gap in traffic at each receiver is between {least} and {most}"
+    return f"no receiver has a gap in traffic longer than {most}"
 
 
 def _got(longest: Sequence[_Silence], too_long: Sequence[_Silence], too_short: Sequence[_Silence]) -> str:
@@ -88,13 +101,10 @@ def _got(longest: Sequence[_Silence], too_long: Sequence[_Silence], too_short: S
     pick = min if wrong is too_short and too_short else max
     worst = pick(wrong or longest, key=lambda one: one.length_s)
     many = len(dict.fromkeys(one.receiver for one in wrong))
-    who = (
-        f"{many} of {phrases.count(len({one.receiver for one in longest}), 'receiver')} not so; "
-        if wrong
-        else ""
-    )
-    silence = f"{worst.receiver} heard nobody for {phrases.moment(worst.length_s)}"
-    return f"{who}{silence}, {phrases.window(worst.from_s, worst.until_s)}"
+    total = phrases.count(len({one.receiver for one in longest}), "receiver")
+    failed = f"{many} of {total} failed; " if wrong else ""
+    silence = f"{worst.receiver} received nothing for {phrases.moment(worst.length_s)}"
+    return f"{failed}{silence}, {phrases.window(worst.from_s, worst.until_s)}"
 
 
 def _silences(history: History, subject: Subject, key: Heard, pairs: Sequence[Pair]) -> Iterator[_Silence]:
@@ -159,6 +169,6 @@ def _violation(silence: _Silence, pairs: Sequence[Pair], *, arrived: bool) -> Vi
         number = judged.first_heard() if arrived else judged.first_missing()
         if number is not None:
             found.append((stream.sent_at(number), number, pair))
-    what = "heard" if arrived else "lost"
+    what = "received" if arrived else "lost"
     _, number, pair = min(found, key=lambda one: one[0], default=(0.0, pairs[0].first_judged(), pairs[0]))
     return Violation(pair=pair, number=number, arrived=arrived, what=what)

@@ -33,9 +33,11 @@ def find_tables(history: History, expectation: ExpectTables, slack_s: float = 0.
     if slack_s and _held_near(history, expectation, slack_s):
         return Finding(status=Status.PASSED, expected=expected, got=got)
     if _held_near(history, expectation, history.guard_s):
-        got = f"{got}, but the tables changed at that very moment"
+        got = f"{got}, but the tables changed too close to that time for a reliable result"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
-    return Finding(status=Status.FAILED, expected=expected, got=got, only_lost=True)
+    at = phrases.moment(expectation.at_s)
+    conclusion = f"The multicast tables of {expectation.switch} are not in the expected state at {at}."
+    return Finding(status=Status.FAILED, expected=expected, got=got, conclusion=conclusion, only_lost=True)
 
 
 def protocols_judged(expectation: ExpectTables) -> frozenset[str]:

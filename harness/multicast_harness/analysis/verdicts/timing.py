@@ -25,7 +25,14 @@ _STILL = "still arriving at the end"
 _GAP = "interrupted before the stop"
 _LATE = "stopped late"
 _EARLY = "stopped early"
-_KINDS = (_NEVER, _STILL, _GAP, _LATE, _EARLY)
+_KINDS = {
+    _NEVER: "received nothing",
+    _STILL: "never stopped",
+    _GAP: "lost datagrams before stopping",
+    _LATE: "stopped late",
+    _EARLY: "stopped early",
+}
+"""The description of a pair for each kind of violation, in display order."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -40,7 +47,7 @@ def find_stop(history: History, expectation: ExpectStop) -> Finding:
     """Check that every pair has full delivery, stops within the expected range, and does not resume."""
     subject = expectation.subject
     between = f"{phrases.moment(expectation.earliest_s)} and {phrases.moment(expectation.latest_s)}"
-    expected = f"all datagrams arrive, until delivery stops between {between}"
+    expected = f"all datagrams arrive until delivery stops between {between}"
     selection = select(history, subject)
     if nothing := unanswerable(selection, subject, expected, demands=True):
         return nothing
@@ -93,11 +100,11 @@ def _got_stop(stops: Sequence[_Stop], violations: Sequence[Violation]) -> str:
     if not violations:
         return f"{total} {seen}"
     kinds = Counter(one.what for one in violations)
-    parts = [f"{kinds[kind]} {kind}" for kind in _KINDS if kinds[kind]]
+    parts = [f"{kinds[kind]} {description}" for kind, description in _KINDS.items() if kinds[kind]]
     extremes = [phrases.moment(_told_s(one)) for one in violations if one.what in {_LATE, _EARLY}]
-    told = f" (first {extremes[0]})" if extremes else ""
+    told = f" (the first pair at {extremes[0]})" if extremes else ""
     rest = f"; {phrases.count(len(stops), 'pair')} {seen}" if seen else ""
-    return f"{len(violations)} of {total} wrong: {', '.join(parts)}{told}{rest}"
+    return f"{len(violations)} of {total} failed: {', '.join(parts)}{told}{rest}"
 
 
 def _told_s(one: Violation) -> float:
@@ -136,16 +143,17 @@ def _got_heal(selection: Selection, whole: Selection, violations: Sequence[Viola
     if violations:
         ends = [_healed_s(one.pair) for one in violations]
         later = [at_s for at_s in ends if at_s is not None]
-        parts = [f"{len(later)} healed late, the last at {phrases.moment(max(later))}"] if later else []
+        parts = [f"{len(later)} recovered late (the last at {phrases.moment(max(later))})"] if later else []
         if len(later) < len(ends):
-            parts.append(f"{len(ends) - len(later)} did not heal")
-        return f"{len(violations)} of {total} wrong: {', '.join(parts)}"
+            parts.append(f"{len(ends) - len(later)} did not recover")
+        return f"{len(violations)} of {total} failed: {', '.join(parts)}"
     healed = [at_s for pair in whole.pairs if (at_s := _healed_s(pair)) is not None]
     broken = [pair for pair in whole.pairs if pair.first_missing() is not None]
     if not broken:
-        since = f"even from {phrases.moment(since_s)} on"
-        return f"{total} received all datagrams, {since}: nothing had to heal"
-    return f"{total} received all datagrams; {len(broken)} healed, the last at {phrases.moment(max(healed))}"
+        since = phrases.moment(since_s)
+        return f"{total} received all datagrams from {since} onwards, so no recovery was needed"
+    last = phrases.moment(max(healed))
+    return f"{total} received all datagrams; {len(broken)} recovered from an outage, the last at {last}"
 
 
 def _healed_s(pair: Pair) -> float | None:

@@ -21,7 +21,7 @@ def block(assumptions: Sequence[Assumption], *, show_all: bool = False, heading:
     if not assumptions:
         return []
     lines = map(_one_line, summarize(assumptions, limit=None if show_all else MAX_SHOWN))
-    return [heading or f"this result rests on {counted(assumptions)}:", *(f"  {line}" for line in lines)]
+    return [heading or f"this result depends on {counted(assumptions)}:", *(f"  {line}" for line in lines)]
 
 
 def overview(results: Mapping[str, Sequence[Assumption]], *, show_all: bool = False) -> Iterator[str]:
@@ -32,11 +32,11 @@ def overview(results: Mapping[str, Sequence[Assumption]], *, show_all: bool = Fa
     affected = {name: found for name, found in results.items() if found}
     if len(affected) == 1 or show_all:
         for name, found in affected.items():
-            yield f"{name} rests on {counted(found)}:"
+            yield f"{name} depends on {counted(found)}:"
             lines = summarize(found, limit=None if show_all else MAX_SHOWN)
             yield from (_INDENT + _one_line(line) for line in lines)
     elif affected:
-        yield f"{len(affected)} of {len(results)} results rest on assumptions:"
+        yield f"{len(affected)} of {len(results)} results depend on assumptions:"
         frequency = Counter(assumption for found in affected.values() for assumption in found)
         most_frequent_first = (assumption for assumption, _ in frequency.most_common())
         yield from (_INDENT + _one_line(line) for line in summarize(most_frequent_first))

@@ -15,13 +15,14 @@ _MORE_SHOWN = 3
 
 
 def phrase(comparison: Comparison) -> str:
-    """Return the result of a comparison as a suffix for the summary line, such as ``the same on model``."""
+    """Return the result of a comparison as a suffix for the summary line: ``same result on model``."""
     match comparison.agreement:
         case Agreement.ALIKE:
-            return f"the same on {comparison.right}"
+            return f"same result on {comparison.right}"
         case Agreement.DIFFERENT:
-            how = "as the quirk in the scenario explains" if comparison.quirk else "but should not"
-            return f"differs from {comparison.right}, {how}"
+            if comparison.quirk:
+                return f"differs from {comparison.right} because of a known quirk"
+            return f"differs unexpectedly from {comparison.right}"
         case Agreement.INCONCLUSIVE:
             return f"cannot be compared with {comparison.right}"
         case _:
@@ -42,13 +43,13 @@ def _lines(comparison: Comparison) -> Iterator[str]:
             yield f"    then at {phrases.moment(one.at_s)}: {one.hop}: {'; '.join(_sides(comparison, one))}"
         if (more := len(comparison.differences) - 1 - _MORE_SHOWN) > 0:
             yield f"    and {phrases.count(more, 'more difference')}"
-        yield f"    shorter differences may be chance: {_tolerance(comparison)}"
+        yield f"    timing tolerance: {_tolerance(comparison)}"
         yield from (f"    {note}" for note in comparison.chance)
     yield from (f"{left} and {right} cannot be compared: {doubt}" for doubt in comparison.doubts)
     if comparison.quirk and first is not None:
-        yield f"the quirk in the scenario that explains it: {comparison.quirk}"
+        yield f"the scenario declares a quirk that explains the difference: {comparison.quirk}"
     elif comparison.quirk and not comparison.doubts:
-        yield f"{left} and {right} do not differ, although the scenario names a quirk: {comparison.quirk}"
+        yield f"{left} and {right} agree, although the scenario declares a quirk: {comparison.quirk}"
 
 
 def _sides(comparison: Comparison, difference: Difference) -> tuple[str, str]:
@@ -58,7 +59,7 @@ def _sides(comparison: Comparison, difference: Difference) -> tuple[str, str]:
 def _tolerance(comparison: Comparison) -> str:
     tolerance = comparison.tolerance
     parts = ", ".join(f"{phrases.moment(seconds)} because {why}" for seconds, why in tolerance.parts)
-    return f"up to {phrases.moment(tolerance.seconds)} ({parts})"
+    return f"differences of up to {phrases.moment(tolerance.seconds)} are ignored ({parts})"
 
 
 def as_data(comparison: Comparison) -> dict[str, Any]:

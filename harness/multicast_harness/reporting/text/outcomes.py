@@ -46,7 +46,7 @@ def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, same_
     compared = _compared(outcome)
     assumptions = block(outcome.assumptions, show_all=all_assumptions)
     if same_as:
-        assumptions = [f"this result rests on the same {counted(outcome.assumptions)} as {same_as}"]
+        assumptions = [f"this result depends on the same {counted(outcome.assumptions)} as {same_as}"]
     below = (*assumptions, *outcome.remarks, *compared.lines)
     return "\n".join((summary + compared.phrase, *(f"    {remark}" for remark in below)))
 
@@ -57,12 +57,12 @@ def _compared(outcome: Outcome) -> Compared:
     if other is None:
         return NOT_COMPARED
     if outcome.comparison is not None:
-        from multicast_harness.reporting.text import comparison  # noqa: PLC0415  most runs are compared with nothing
+        from multicast_harness.reporting.text import comparison  # noqa: PLC0415  most runs have no comparison
 
         phrase, lines = comparison.phrase(outcome.comparison), comparison.lines(outcome.comparison)
         passes = outcome.comparison.passes
     else:
-        why = str(other.error) if other.error is not None else "it was interrupted"
+        why = str(other.error) if other.error is not None else "the run was interrupted"
         phrase, lines, passes = f"not compared with {other.backend}", (f"{other.backend}: {why}",), False
     return Compared(phrase=f"; {phrase}", lines=lines, passes=passes, folder=other.folder)
 
@@ -104,8 +104,8 @@ def _without_verdicts(outcome: Outcome) -> str:
         words.append(f"    run: {outcome.folder}")
     if isinstance(outcome.error, HostError):
         target = shlex.quote(f"{plan.file}::{plan.variant}")
-        words.append(f"    without a lab: mcast predict {target}")
-    words.append(f"    again: {outcome.replay}")
+        words.append(f"    to simulate it without a lab: mcast predict {target}")
+    words.append(f"    replay: {outcome.replay}")
     return "\n".join(words)
 
 

@@ -1,8 +1,8 @@
 """Format a run's verdicts as plain text for a terminal or a log.
 
-A passing run gets one line. Otherwise each unmet expectation gets a block with its source line, the observed
-result, the reception matrix and the path of the first wrong datagram. The run folder and the replay command
-follow. This module performs no I/O.
+A passing run gets one line. Otherwise each unmet expectation gets a block with its source line, the problem,
+the cause and the evidence: the expected and observed results, the reception matrix and the path of the first
+wrong datagram. The assumptions, the run folder and the replay command follow. This module performs no I/O.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from multicast_harness.analysis.explanation.text import hop_lines
 from multicast_harness.analysis.observations.phrases import moment
 from multicast_harness.analysis.verdicts.judge import overall
 from multicast_harness.analysis.verdicts.model import Status, Verdict
-from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.types.model import ExpectTables, Plan
 from multicast_harness.reporting.text import grid
 from multicast_harness.reporting.text.colour import Painter
 from multicast_harness.scenario.source.duration import taken
@@ -61,10 +61,11 @@ def render(  # noqa: PLR0913  one parameter for each part of the report
     summary = summary_line(
         plan, verdicts, colour=colour, real_s=real_s, backend=backend, unverified=unverified
     )
-    lines = [summary + compared.phrase, *(f"{_INDENT}{line}" for line in assumptions)]
+    lines = [summary + compared.phrase]
     for verdict in verdicts:
         if verdict.status is not Status.PASSED:
             lines += _block(verdict, painter)
+    lines += [f"{_INDENT}{line}" for line in assumptions]
     lines += [f"{_INDENT}note: {_one_line(note)}" for note in (impairments, *remarks) if note]
     lines += [f"{_INDENT}{line}" for line in compared.lines]
     if overall(verdicts) is not Status.PASSED or not compared.passes or unverified:
@@ -106,16 +107,22 @@ def _block(verdict: Verdict, painter: Painter) -> list[str]:
     head = f"{where.file}:{where.line}  {_one_line(where.text)}"
     if verdict.status is Status.INCONCLUSIVE:
         head = f"{head}  {painter.status(verdict.status)}"
-    lines = [head, f"{_INDENT}expected: {verdict.expected}", f"{_INDENT}got:      {verdict.got}"]
-    if where.why:
-        lines.append(f"{_INDENT}why it matters: {_one_line(where.why)}")
-    if verdict.machine:
-        lines.append(f"{_INDENT}{verdict.machine}")
-    return lines + _evidence(verdict, painter)
+    is_cause = verdict.status is Status.FAILED and not isinstance(verdict.expectation, ExpectTables)
+    cause = verdict.cause if is_cause else ""
+    fields = {
+        "problem:": verdict.conclusion or verdict.machine,
+        "cause:": cause,
+        "expected:": verdict.expected,
+        "got:": verdict.got,
+        "why it matters:": _one_line(where.why),
+    }
+    lines = [f"{label:9} {text}" for label, text in fields.items() if text]
+    lines += [line for line in _evidence(verdict, painter) if line.strip() != cause]
+    return [head, *(f"{_INDENT}{line}" for line in lines)]
 
 
 def _evidence(verdict: Verdict, painter: Painter) -> list[str]:
-    """Return the reception matrix, and the reason why the first wrong datagram did or did not arrive."""
+    """Return the reception matrix, and the path of the first wrong datagram or the last table change."""
     lines: list[str] = []
     if verdict.matrix is not None and verdict.matrix.wrong:
         lines += grid.lines(verdict.matrix, painter.wrong)
@@ -124,18 +131,18 @@ def _evidence(verdict: Verdict, painter: Painter) -> list[str]:
         lines.append(f"first wrong datagram: {where}, {first.what}")
     if verdict.explanation is not None:
         lines += [f"  {line}" for line in hop_lines(verdict.explanation)]
-    elif verdict.cause:
-        lines.append(f"last change before it: {verdict.cause}")
-    return [f"{_INDENT}{line}" for line in lines]
+    elif verdict.cause and isinstance(verdict.expectation, ExpectTables):
+        lines.append(f"last table change: {verdict.cause}")
+    return lines
 
 
 def _footer(plan: Plan, folders: tuple[Path, ...], replay: str) -> list[str]:
     lines = []
     if plan.speed != 1:
-        lines.append(f"{_INDENT}all times are scenario time; speed {plan.speed:g}")
+        lines.append(f"{_INDENT}all times are in scenario time; the run used speed {plan.speed:g}")
     lines += [f"{_INDENT}run: {folder}/" for folder in folders]
     if replay:
-        lines.append(f"{_INDENT}again: {replay}")
+        lines.append(f"{_INDENT}replay: {replay}")
     return lines
 
 

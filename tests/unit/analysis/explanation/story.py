@@ -21,7 +21,7 @@ SPEED_ONE = plan(speed=1.0, duration_s=400.0)
 WITH_ROUTER = plan(speed=1.0, duration_s=400.0, router=True)
 ASKS = QuerierConfig(address=IPv4Address("10.77.0.5"), mac=bytes(6))
 R1 = "r1 (10.77.0.5)"
-NOBODY = "no switch, router or host of this network runs a querier"
+NOBODY = "no switch, router or host in the network runs an IGMP querier"
 
 
 def mode(switch="sw1", snooping=True, unregistered="router-ports", at_s=0.0, cause="configured", **more):

@@ -96,14 +96,14 @@ def test_a_ring_is_walked_over_what_is_not_blocked():
 def test_who_does_not_send():
     silent = replace(SPEED_ONE, streams=(stream(4, senders=("n1",), stop_s=400.0),))
     found = explained(silent, ALL_MEMBERS, sender="n3")
-    assert only_stop(found, HopKind.SENDER).why == "does not send ring; its senders are n1"
+    assert only_stop(found, HopKind.SENDER).why == "is not a sender of stream ring (senders: n1)"
     assert found.delivered is None
 
 
 def test_before_the_first_datagram():
     late = replace(SPEED_ONE, streams=(stream(4, start_s=50.0, stop_s=400.0),))
     found = explained(late, ALL_MEMBERS, at_s=30.0)
-    assert only_stop(found, HopKind.SENDER).why == "sends nothing before 50.0 s"
+    assert only_stop(found, HopKind.SENDER).why == "does not start sending until 50.0 s"
     assert found.delivered is None
 
 
@@ -115,8 +115,13 @@ def test_a_kernel_that_refuses_names_the_firewall():
         History(run(guarded, ALL_MEMBERS, [refused]), guarded), guarded.streams[0], "n1", "n2", 30.0
     )
     stop = only_stop(found, HopKind.SENDER)
-    assert stop.why == "its kernel refused to send: Operation not permitted"
-    assert stop.because == ("the firewall of n1 drops it: iptables -A OUTPUT -d 224.0.0.0/4 -j DROP",)
+    assert (
+        stop.why
+        == "could not send the datagram because the kernel returned an error: Operation not permitted"
+    )
+    assert stop.because == (
+        ("the firewall on n1 drops the outgoing datagram (rule: iptables -A OUTPUT -d 224.0.0.0/4 -j DROP)"),
+    )
 
 
 # --- cables -------------------------------------------------------------------------------------------------
@@ -126,7 +131,7 @@ def test_a_cable_that_is_down_names_the_step():
     steps = link_steps(20.0)
     found = explained(replace(CHAIN, actions=steps), BOTH_FLOOD, at_s=30.0)
     assert only_stop(found, HopKind.CABLE).why == (
-        'the cable sw1:p9 - sw2:p9 is down since "link sw1:p9 - sw2:p9 down" at 20.0 s (line 14)'
+        'the link sw1:p9 - sw2:p9 has been down since 20.0 s ("link sw1:p9 - sw2:p9 down", line 14)'
     )
 
 
@@ -145,12 +150,15 @@ def test_a_step_that_was_not_carried_out_did_nothing():
 def test_a_blocked_cable():
     blocked = replace(CHAIN, links=(replace(CHAIN.links[0], up=False, blocked=True),))
     found = explained(blocked, BOTH_FLOOD, at_s=30.0)
-    assert only_stop(found, HopKind.CABLE).why == "the cable sw1:p9 - sw2:p9 is blocked by the spanning tree"
+    assert (
+        only_stop(found, HopKind.CABLE).why
+        == "the link sw1:p9 - sw2:p9 has been blocked by spanning tree since the start"
+    )
 
 
 def test_an_unplugged_host():
     found = explained(with_host(SPEED_ONE, "n2", up=False), ALL_MEMBERS)
-    assert only_stop(found, HopKind.CABLE).why == "the cable sw1:p2 - n2 is unplugged from the start"
+    assert only_stop(found, HopKind.CABLE).why == "the link sw1:p2 - n2 has been unplugged since the start"
 
 
 @pytest.mark.parametrize(
@@ -189,7 +197,7 @@ def test_a_silence_names_its_step():
     )
     found = explained(silenced, ALL_MEMBERS)
     assert only_stop(found, HopKind.CABLE).why == (
-        "the cable sw1:p2 - n2 loses every frame since 60.0 s (line 16)"
+        "the link sw1:p2 - n2 drops all frames, starting at 60.0 s (line 16)"
     )
     assert explained(silenced, ALL_MEMBERS, at_s=59.0, fate=came).stopped_at is None
 
@@ -203,8 +211,7 @@ def test_a_packet_that_is_longer_than_the_mtu(size, passes):
     if not passes:
         stop = only_stop(found, HopKind.CABLE)
         assert (
-            stop.why
-            == "the packet of 1505 bytes is longer than the MTU of sw1:p1, 1500: dropped without a word"
+            stop.why == "the packet of 1505 bytes exceeds the MTU of 1500 on sw1:p1 and is silently dropped"
         )
 
 
@@ -212,14 +219,16 @@ def test_what_its_own_mtu_makes_fragments_of_passes():
     large = replace(SPEED_ONE, streams=(stream(4, size=8972, stop_s=400.0),))
     found = explained(large, ALL_MEMBERS, fate=came)
     assert found.stopped_at is None
-    assert found.hops[0].why.endswith("a packet of 9000 bytes, in fragments of at most 1500 bytes")
+    assert found.hops[0].why.endswith(
+        f"a packet of 9000 bytes to {GROUP}, in fragments of at most 1500 bytes"
+    )
 
 
 def test_where_no_cable_leads_to_the_receiver():
     apart = replace(CHAIN, links=())
     assert (
         only_stop(explained(apart, BOTH_FLOOD, at_s=30.0), HopKind.CABLE).why
-        == "no cable leads from sw1 to sw2"
+        == "there is no layer 2 path from sw1 to sw2"
     )
 
 
@@ -229,7 +238,7 @@ def test_two_vlans_are_two_networks():
     )
     found = explained(replace(CHAIN, links=(), switches=switches), BOTH_FLOOD, at_s=30.0)
     assert only_stop(found, HopKind.CABLE).because == (
-        "they are two VLANs, 10 and 20: nothing passes between them without a router",
+        ("the sender is in VLAN 10 and the receiver is in VLAN 20, and no router forwards between them"),
     )
 
 
@@ -243,37 +252,37 @@ def at_sw1(found):
 
 def test_a_member_gets_it():
     hop = at_sw1(explained(SPEED_ONE, ALL_MEMBERS, fate=came))
-    assert hop.why == f"p2 (to n2) is a member of {GROUP}"
-    assert hop.because == ("it is so from the start: report from 10.77.0.2",)
+    assert hop.why == f"port p2 (to n2) on sw1 is a member port for {GROUP}"
+    assert hop.because == ("the table entry has existed since the start (report from 10.77.0.2)",)
     assert hop.rule == "RFC 4541 section 2.1.2 (1)"
 
 
 def test_a_router_port_gets_it():
     hop = at_sw1(explained(SPEED_ONE, [mode(), member("p3"), router_port("p2", 45.0)], fate=came))
-    assert hop.why == "p2 (to n2) is a router port"
-    assert hop.because == ("it is so since 45.0 s: query from 10.77.0.5",)
+    assert hop.why == "port p2 (to n2) on sw1 is a router port"
+    assert hop.because == ("the table entry has existed since 45.0 s (query from 10.77.0.5)",)
 
 
 def test_no_member_among_members():
     hop = at_sw1(explained(SPEED_ONE, [mode(), member("p3"), member("p4")]))
     assert hop.passes is False
-    assert hop.why == f"p2 (to n2) is no member of {GROUP} and no router port; members are elsewhere"
-    assert hop.knew == "members p3 p4; router ports none; querier none"
+    assert hop.why == f"port p2 (to n2) on sw1 is neither a member port for {GROUP} nor a router port"
+    assert hop.knew == "member ports: p3 p4; router ports: none; querier: none"
 
 
 @pytest.mark.parametrize(
     ("unregistered", "passes", "says"),
     [
-        ("flood", True, "such a group floods"),
-        ("router-ports", False, "such a group goes to router ports only (p5)"),
-        ("drop", False, "such a group is dropped"),
+        ("flood", True, "floods unregistered groups"),
+        ("router-ports", False, "forwards unregistered groups only to router ports (p5)"),
+        ("drop", False, "drops unregistered groups"),
     ],
 )
 def test_a_group_without_members(unregistered, passes, says):
     records = [mode(unregistered=unregistered), router_port("p5")]
     hop = at_sw1(explained(SPEED_ONE, records, fate=came if passes else None))
     assert hop.passes is passes
-    assert hop.why == f"nobody is a member of {GROUP} here, and {says}"
+    assert hop.why == f"sw1 has no members for {GROUP} and {says}"
     assert hop.rule == "profile rfc"
 
 
@@ -296,38 +305,40 @@ def test_a_setting_is_the_profiles_or_the_scenarios(profile, behaviour, rule):
 def test_a_switch_that_does_not_snoop():
     off = with_switch(SPEED_ONE, behaviour={"snooping": False})
     hop = at_sw1(explained(off, [mode(snooping=False, cause="snooping is off")], fate=came))
-    assert hop.why == "floods every group: snooping is off"
+    assert hop.why == "sw1 floods all groups because IGMP snooping is disabled"
 
 
 def test_a_flood_after_a_change_of_topology_says_since_when():
     records = [*ALL_MEMBERS, mode(snooping=False, at_s=90.0, cause=TOPOLOGY_CHANGE)]
     hop = at_sw1(explained(SPEED_ONE, records, fate=came))
-    assert hop.why == f"floods every group: {TOPOLOGY_CHANGE}"
-    assert hop.because == ("since 90.0 s",)
+    assert hop.why == "sw1 floods all groups (flooding after a topology change, general queries remaining: 2)"
+    assert hop.because == ("flooding started at 90.0 s",)
 
 
 def test_a_source_that_is_not_wanted():
     filtering = with_switch(SPEED_ONE, behaviour={"source_filtering": True})
     records = [mode(), member("p2", 5.0, filter="include 10.77.0.3")]
     hop = at_sw1(explained(filtering, records))
-    assert hop.why == f"p2 (to n2) wants {GROUP} from 10.77.0.3 only, and this is from n1 (10.77.0.1)"
+    assert hop.why == (
+        f"port p2 (to n2) on sw1 accepts {GROUP} only from 10.77.0.3, but the sender is n1 (10.77.0.1)"
+    )
     assert hop.rule == "RFC 9776 section 6.2"
     assert at_sw1(explained(filtering, records, sender="n3", fate=came)).passes
     excluding = [mode(), member("p2", 5.0, filter="exclude 10.77.0.1")]
-    assert "from everybody but 10.77.0.1" in at_sw1(explained(filtering, excluding)).why
+    assert "from all sources except 10.77.0.1" in at_sw1(explained(filtering, excluding)).why
 
 
 def test_a_group_of_the_link_goes_everywhere():
     link = replace(SPEED_ONE, streams=(stream(4, group=IPv4Address("224.0.0.251"), stop_s=400.0),))
     hop = at_sw1(explained(link, [mode()], fate=came))
-    assert hop.why == "224.0.0.251 is of the range that stays on a link, which goes to every port"
+    assert hop.why == "sw1 floods 224.0.0.251 to every port because the group is in the link-local range"
 
 
 def test_a_group_whose_mac_is_that_of_the_link():
     alias = replace(SPEED_ONE, streams=(stream(4, group=IPv4Address("239.128.0.5"), stop_s=400.0),))
     by_mac = with_switch(alias, behaviour={"lookup": Lookup.MAC})
     hop = at_sw1(explained(by_mac, [mode()], fate=came))
-    assert "01:00:5e:00:00:05 of 239.128.0.5 is also that of a group of 224.0.0.0/24" in hop.why
+    assert "239.128.0.5 shares 01:00:5e:00:00:05 with a group in 224.0.0.0/24" in hop.why
     assert hop.rule == "profile rfc"
     assert at_sw1(explained(alias, [mode()])).passes is False
 
@@ -336,8 +347,8 @@ def test_a_group_that_shares_its_mac_with_another():
     by_mac = with_switch(SPEED_ONE, behaviour={"lookup": Lookup.MAC})
     hop = at_sw1(explained(by_mac, [mode(), member("p2", group="238.64.0.1")], fate=came))
     assert hop.why == (
-        "looks groups up by MAC address: p2 (to n2) is a member of 238.64.0.1, which shares "
-        f"01:00:5e:40:00:01 with {GROUP}"
+        "port p2 (to n2) on sw1 is a member port for 238.64.0.1, which shares 01:00:5e:40:00:01 "
+        f"with {GROUP}, and the switch forwards by MAC address"
     )
 
 
@@ -345,8 +356,8 @@ def test_unicast_goes_by_mac_address():
     unicast = replace(SPEED_ONE, streams=(stream(4, cast=Cast.UNICAST, stop_s=400.0),))
     found = explained(unicast, [mode()], fate=came)
     assert found.group == "10.77.0.2"
-    assert at_sw1(found).why == "goes to p2 (to n2) by its MAC address"
-    assert found.hops[-1].why == "listens"
+    assert at_sw1(found).why == "sw1 forwards the datagram to port p2 (to n2) by destination MAC address"
+    assert found.hops[-1].why == "is listening"
 
 
 def six(the_plan):
@@ -360,13 +371,16 @@ def test_ipv6_goes_by_what_mld_taught():
     records = [mode(), member("p2"), mode(protocol="mld"), member("p3", group="ff15::1", protocol="mld")]
     hop = at_sw1(explained(six(SPEED_ONE), records))
     assert hop.passes is False
-    assert hop.knew == "members p3; router ports none; querier none"
+    assert hop.knew == "member ports: p3; router ports: none; querier: none"
     assert hop.rule == "RFC 4541 section 3"
 
 
 def test_a_switch_without_mld_floods_ipv6():
     bare = replace(six(SPEED_ONE), switches=SPEED_ONE.switches)
-    assert at_sw1(explained(bare, [mode()], fate=came)).why == "knows no MLD: it floods every group of IPv6"
+    assert (
+        at_sw1(explained(bare, [mode()], fate=came)).why
+        == "sw1 does not support MLD snooping and floods all IPv6 multicast"
+    )
 
 
 # --- the receiver -------------------------------------------------------------------------------------------
@@ -378,19 +392,20 @@ def change(at_s, joined, name="n2"):
 
 def test_a_member_since_when():
     assert (
-        explained(SPEED_ONE, ALL_MEMBERS, fate=came).hops[-1].why == f"is a member of {GROUP} from the start"
+        explained(SPEED_ONE, ALL_MEMBERS, fate=came).hops[-1].why
+        == f"has been a member of {GROUP} since the start"
     )
     joins = replace(SPEED_ONE, streams=(stream(4, receivers=("n3",), stop_s=400.0),))
     found = explained(joins, [*ALL_MEMBERS, change(20.0, True)], fate=came)
-    assert found.hops[-1].why == f"is a member of {GROUP} since 20.0 s"
+    assert found.hops[-1].why == f"has been a member of {GROUP} since 20.0 s"
 
 
 @pytest.mark.parametrize(
     ("changes", "why"),
     [
-        ([], f"is no member of {GROUP}: it never joins"),
-        ([change(350.0, True)], f"is no member of {GROUP}: it joins at 350.0 s only"),
-        ([change(20.0, True), change(40.0, False)], f"is no member of {GROUP}: it left at 40.0 s"),
+        ([], f"never joins {GROUP}"),
+        ([change(350.0, True)], f"does not join {GROUP} until 350.0 s"),
+        ([change(20.0, True), change(40.0, False)], f"left {GROUP} at 40.0 s"),
     ],
 )
 def test_who_is_no_member(changes, why):
@@ -404,8 +419,8 @@ def test_who_is_no_member(changes, why):
 @pytest.mark.parametrize(
     ("specific", "why"),
     [
-        (True, f"is no member for ring: it wants {GROUP} from n3 only"),
-        (False, f"is no member for ring: it is in {GROUP} for other"),
+        (True, f"has not joined stream ring and accepts {GROUP} only from n3"),
+        (False, f"has not joined stream ring and is a member of {GROUP} only for other"),
     ],
 )
 def test_who_is_in_the_group_for_another_stream_does_not_never_join(specific, why):
@@ -415,7 +430,7 @@ def test_who_is_in_the_group_for_another_stream_does_not_never_join(specific, wh
     both = replace(SPEED_ONE, streams=(asked, other))
     found = explained(both, [mode(), member("p3"), member("p2"), aged("p2", 260.5)])
     assert found.hops[-1].why == why
-    first = f"n2 {why}" if specific else "p2 (to n2) of sw1 aged out at 260.5 s"
+    first = f"n2 {why}" if specific else "the membership of port p2 (to n2) on sw1 expired at 260.5 s"
     assert at_sw1(found).because[0].startswith(first)
 
 
@@ -424,8 +439,8 @@ def test_a_card_that_is_flooded_although_its_host_never_asked():
     records = run(guest, [mode(unregistered="flood")], traffic(guest, flooded=came))
     found = explain(History(records, guest), guest.streams[0], "n1", "n2", 300.0)
     assert found.delivered
-    assert found.hops[-1].why == f"is no member of {GROUP}: it never joins; its card gets it all the same"
-    assert found.summary == f"it came: sw1: nobody is a member of {GROUP} here, and such a group floods"
+    assert found.hops[-1].why == f"never joins {GROUP}, but the datagram still reaches its interface"
+    assert found.summary == f"sw1 has no members for {GROUP} and floods unregistered groups."
 
 
 def test_its_own_firewall_is_evaluated():
@@ -435,8 +450,8 @@ def test_its_own_firewall_is_evaluated():
     )
     found = explained(with_host(SPEED_ONE, "n2", firewall=commands), ALL_MEMBERS)
     stop = only_stop(found, HopKind.RECEIVER)
-    assert stop.why == "its own firewall drops it: iptables -A INPUT -p udp -j DROP"
-    assert found.summary == f"it did not come: n2: {stop.why}"
+    assert stop.why == "drops the datagram in its firewall (rule: iptables -A INPUT -p udp -j DROP)"
+    assert found.summary == f"n2 {stop.why}."
 
 
 def test_a_firewall_that_nobody_can_read_is_quoted_only_where_nothing_else_stops_it():
@@ -445,8 +460,10 @@ def test_a_firewall_that_nobody_can_read_is_quoted_only_where_nothing_else_stops
     )
     guarded = with_host(SPEED_ONE, "n2", firewall=(odd,))
     stop = only_stop(explained(guarded, ALL_MEMBERS), HopKind.RECEIVER)
-    assert stop.why == "does not take it, although everything on the way lets it pass"
-    assert stop.because[0].startswith("n2 has a firewall of its own: `iptables -A INPUT -m u32")
+    assert stop.why == "did not receive the datagram, although every earlier hop forwards it"
+    assert stop.because[0].startswith(
+        "n2 has firewall rules that could not be evaluated: `iptables -A INPUT -m u32"
+    )
     assert explained(guarded, ALL_MEMBERS, fate=came).stopped_at is None
 
 
@@ -456,13 +473,16 @@ def test_a_firewall_that_nobody_can_read_is_quoted_only_where_nothing_else_stops
 def test_a_datagram_that_nothing_stops_and_that_did_not_come():
     found = explained(SPEED_ONE, ALL_MEMBERS)
     assert found.stopped_at is None
-    assert found.summary == "it did not come, although every hop lets it pass: the records do not say why"
+    assert (
+        found.summary
+        == "The cause is unknown: according to the run's records, every hop forwards the datagram."
+    )
 
 
 def test_a_machine_that_lost_frames_is_named():
     lost = Impaired(at_s=10.0, what="backlog", count=3)
     found = explained(SPEED_ONE, [*ALL_MEMBERS, lost])
-    assert found.summary.endswith("; this machine had lost or delayed frames by then")
+    assert found.summary.endswith("This host had dropped or delayed frames earlier in the run.")
 
 
 def test_tables_a_moment_later_are_tried():

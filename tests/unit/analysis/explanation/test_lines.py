@@ -20,16 +20,18 @@ def came(s, r, n):
 def test_what_a_tired_engineer_reads():
     assert "\n".join(lines(explained(SPEED_ONE, NO_QUERIER))) == (
         f"""\
-n1 -> n2  {GROUP} at 300.0 s: did not come
-  ok    n1      sends it to {GROUP}: a packet of 92 bytes
-  STOP  sw1:p2  nobody is a member of {GROUP} here, and such a group goes to router ports only (none) \
+n1 -> n2  {GROUP} at 300.0 s: not delivered
+  cause: No switch, router or host in the network runs an IGMP querier. \
+As a result, the group membership of n2 expired on sw1 after 260 s.
+  ok    n1      sends a packet of 92 bytes to {GROUP}
+  STOP  sw1:p2  sw1 has no members for {GROUP} and forwards unregistered groups only to router ports (none) \
 [profile rfc]
-        it knew: members none; router ports none; querier none
-        because p2 (to n2) of sw1 aged out at 260.5 s, 260 s after the last report of n2 \
+        - member ports: none; router ports: none; querier: none
+        - the membership of port p2 (to n2) on sw1 expired at 260.5 s, 260 s after the last report from n2 \
 [RFC 2236 section 8.4]
-        because no report renewed it: nobody asks: sw1 has never heard a query
-        because no switch, router or host of this network runs a querier
-  --    n2      is a member of {GROUP} from the start"""
+        - no report refreshed the membership, and sw1 has never received a query
+        - no switch, router or host in the network runs an IGMP querier
+  --    n2      has been a member of {GROUP} since the start"""
     )
 
 
@@ -37,11 +39,12 @@ def test_what_came_says_why():
     found = explained(SPEED_ONE, [mode(), member("p2", 3.0)], fate=came)
     assert "\n".join(lines(found)) == (
         f"""\
-n1 -> n2  {GROUP} at 300.0 s: came
-  ok    n1      sends it to {GROUP}: a packet of 92 bytes
-  ok    sw1:p2  p2 (to n2) is a member of {GROUP} [RFC 4541 section 2.1.2 (1)]
-        because it is so since 3.0 s: report from 10.77.0.2
-  ok    n2      is a member of {GROUP} from the start"""
+n1 -> n2  {GROUP} at 300.0 s: delivered
+  reason: Port p2 (to n2) on sw1 is a member port for {GROUP}.
+  ok    n1      sends a packet of 92 bytes to {GROUP}
+  ok    sw1:p2  port p2 (to n2) on sw1 is a member port for {GROUP} [RFC 4541 section 2.1.2 (1)]
+        - the table entry has existed since 3.0 s (report from 10.77.0.2)
+  ok    n2      has been a member of {GROUP} since the start"""
     )
 
 
@@ -67,8 +70,8 @@ def test_a_long_way_is_told_in_a_few_lines():
     found = explained(chain(40), records, at_s=30.0, fate=came)
     assert len(found.hops) == 2 + 40 + 41
     text = lines(found)
-    assert len(text) == 6
-    assert text[3] == "  ...   38 more switches"
+    assert len(text) == 7
+    assert text[4] == "  ...   38 more switches"
 
 
 def test_the_hop_that_stops_it_is_never_left_out():
@@ -81,10 +84,10 @@ def test_the_hop_that_stops_it_is_never_left_out():
 
 def test_a_surprise_is_told():
     assert hop_lines(explained(SPEED_ONE, [mode(), member("p2")]))[-1] == (
-        "it did not come, although every hop lets it pass: the records do not say why"
+        "The cause is unknown: according to the run's records, every hop forwards the datagram."
     )
     assert hop_lines(explained(SPEED_ONE, NO_QUERIER, fate=came))[-1] == (
-        "it came all the same: the records do not say how it passed sw1:p2"
+        "The datagram was delivered, but the run's records do not show how it passed sw1:p2."
     )
 
 
@@ -92,9 +95,9 @@ def test_luck_has_a_sign():
     hops = (
         Hop(kind=HopKind.SENDER, device="n1", passes=True, why="sends it"),
         Hop(
-            kind=HopKind.CABLE, device="n1", port="eth0", passes=None, why="the cable n1 - sw1:p1 is impaired"
+            kind=HopKind.CABLE, device="n1", port="eth0", passes=None, why="the link n1 - sw1:p1 is impaired"
         ),
-        Hop(kind=HopKind.RECEIVER, device="n2", passes=True, why="listens"),
+        Hop(kind=HopKind.RECEIVER, device="n2", passes=True, why="is listening"),
     )
     found = Explanation(
         stream="ring",
@@ -104,9 +107,9 @@ def test_luck_has_a_sign():
         at_s=1.0,
         hops=hops,
         delivered=False,
-        summary="it got lost by chance",
+        summary="This datagram was probably lost there.",
     )
-    assert hop_lines(found)[1].startswith("luck  cable  the cable n1 - sw1:p1")
+    assert hop_lines(found)[1].startswith("luck  link  the link n1 - sw1:p1")
     assert len(hop_lines(found)) == 3
 
 

@@ -44,7 +44,10 @@ AGEING = "[RFC 2236 section 8.4]"
 ELECTION = "[RFC 2236 section 3]"
 OTHERS = [member("p3"), member("p4")]
 GONE = [mode(), *OTHERS, member("p2"), aged("p2", 260.5)]
-FORGOT = f"p2 (to n2) of sw1 aged out at 260.5 s, 260 s after the last report of n2 {AGEING}"
+FORGOT = (
+    "the membership of port p2 (to n2) on sw1 expired at 260.5 s, 260 s after the last report "
+    f"from n2 {AGEING}"
+)
 
 
 def asking(the_plan=WITH_ROUTER, **changes):
@@ -62,7 +65,7 @@ def emulated(**settings):
 def test_class_c_without_a_querier():
     assert reasons(SPEED_ONE, GONE) == (
         FORGOT,
-        "no report renewed it: nobody asks: sw1 has never heard a query",
+        "no report refreshed the membership, and sw1 has never received a query",
         NOBODY,
     )
 
@@ -72,12 +75,12 @@ def test_the_querier_was_stopped():
     dies = replace(asking(), actions=(stopped,))
     asked = [query("10.77.0.5", 0.0), query("10.77.0.5", 31.0)]
     assert reasons(dies, [*GONE[:-1], aged("p2", 295.0), *asked])[1:] == (
-        f"no report renewed it: nobody has asked since 31.0 s (query from {R1})",
-        'r1\'s querier was stopped by "r1: querier off" at 60.0 s (line 21)',
+        f"no report refreshed the membership, and the last query was sent by {R1} at 31.0 s",
+        'the querier on r1 was stopped at 60.0 s ("r1: querier off", line 21)',
     )
 
 
-@pytest.mark.parametrize(("interval_s", "until"), [(86400.0, "until 86431.0 s"), (0.0, "for ever")])
+@pytest.mark.parametrize(("interval_s", "until"), [(86400.0, "until 86431.0 s"), (0.0, "indefinitely")])
 def test_a_standby_that_does_not_take_over_yet(interval_s, until):
     stopped = step(60.0, ActionKind.STOP_QUERIER, "r1: querier off", line=21, target="r1")
     own = with_switch(
@@ -90,8 +93,11 @@ def test_a_standby_that_does_not_take_over_yet(interval_s, until):
     )
     asked = [querier("10.77.0.5"), query("10.77.0.5", 0.0), query("10.77.0.5", 31.0)]
     assert reasons(own, [*GONE[:-1], aged("p2", 295.0), *asked])[2:] == (
-        'r1\'s querier was stopped by "r1: querier off" at 60.0 s (line 21)',
-        f"sw1 has a querier and keeps silent: it still takes {R1} for the querier, {until} {ELECTION}",
+        'the querier on r1 was stopped at 60.0 s ("r1: querier off", line 21)',
+        (
+            f"the standby querier on sw1 has not taken over because it treats {R1} as the elected querier "
+            f"{until} {ELECTION}"
+        ),
     )
 
 
@@ -101,8 +107,8 @@ def test_a_switch_whose_querier_was_set_off():
     configured = step(60.0, ActionKind.CONFIGURE, "sw1: querier off", target="sw1", behaviour=off)
     records = [*GONE[:-1], aged("p2", 291.0), query("10.77.255.1", 31.0, port="")]
     assert reasons(replace(own, actions=(configured,)), records)[1:] == (
-        "no report renewed it: nobody has asked since 31.0 s (query from sw1 itself)",
-        'sw1\'s querier was stopped by "sw1: querier off" at 60.0 s (line 14)',
+        "no report refreshed the membership, and the last query was sent by sw1 itself at 31.0 s",
+        'the querier on sw1 was stopped at 60.0 s ("sw1: querier off", line 14)',
     )
 
 
@@ -115,8 +121,11 @@ def test_a_querier_that_asks_too_seldom():
     records = [*GONE[:-1], aged("p2", 200.0), query("10.77.0.5", 0.0)]
     seldom = with_switch(asking(query_interval_s=300.0), behaviour={"membership_interval_s": 125.0})
     assert reasons(seldom, records)[1:] == (
-        f"no report renewed it: nobody has asked since the start (query from {R1})",
-        "r1 asks every 300 s, and sw1 forgets a member after 125 s [profile rfc]",
+        (f"no report refreshed the membership, and the last query was sent by {R1} at the start of the run"),
+        (
+            "the querier on r1 sends a query every 300 s, but sw1 expires group memberships after 125 s"
+            " [profile rfc]"
+        ),
     )
 
 
@@ -124,14 +133,15 @@ def test_a_query_that_came_too_late_to_be_answered():
     records = [*GONE[:-1], aged("p2", 262.0), query("10.77.0.5", 258.0)]
     (_, why) = reasons(asking(), records)
     assert why == (
-        f"{R1} asks too seldom: the next query came 256 s after the last report, and answers take up to 10 s"
+        f"the next query from {R1} was sent 256 s after the last report, which is too late because "
+        "hosts may take up to 10 s to answer"
     )
 
 
 def test_only_mld_is_asked():
     mld = QuerierConfig(dialect=Dialect.MLD, address=IPv6Address("fe80::9"), mac=bytes(6))
     other = router(WITH_ROUTER, mld)
-    assert reasons(other, GONE)[-1] == "the only querier of this network asks in MLD, nobody asks in IGMP"
+    assert reasons(other, GONE)[-1] == "the network has an MLD querier but no IGMP querier"
 
 
 def test_a_querier_in_another_vlan():
@@ -149,7 +159,7 @@ def test_a_querier_in_another_vlan():
     vlans = replace(SPEED_ONE, switches=(ten, twenty), hosts=(*hosts, rvi))
     records = [replace(one, switch="sw1.20") for one in GONE]
     assert reasons(vlans, records)[-1] == (
-        "rvi (on sw1.10) asks, but in VLAN 10, and this is VLAN 20: queries stay in their VLAN"
+        "there is no querier in VLAN 20; the querier on rvi (attached to sw1.10) serves only VLAN 10"
     )
 
 
@@ -158,36 +168,37 @@ def test_a_querier_in_another_vlan():
     [
         (
             {"querier_yields_to_router_port": True, "static_router_ports": ("p4",)},
-            "its static router port p4 (to n4) forbids it [profile rfc]",
+            "port p4 (to n4) is a static router port [profile rfc]",
         ),
-        ({"querier_needs_address": True}, "it has no address to ask from [profile rfc]"),
+        ({"querier_needs_address": True}, "it has no IP address to send queries from [profile rfc]"),
     ],
 )
 def test_a_querier_that_keeps_silent(behaviour, why):
     nowhere = replace(SPEED_ONE.switches[0].querier_ready[Dialect.IGMP], address=IPv4Address("0.0.0.0"))
     silent = with_switch(SPEED_ONE, behaviour={"querier": nowhere, **behaviour})
-    assert reasons(silent, GONE)[-1] == f"sw1 has a querier that keeps silent: {why}"
+    assert reasons(silent, GONE)[-1] == f"the querier on sw1 is inactive because {why}"
 
 
 def test_a_querier_that_waits():
     early = [mode(), *OTHERS]
     waits = asking(start_delay_s=60.0)
     found = reasons(waits, [*early, member("p2"), aged("p2", 20.0)], at_s=30.0)
-    assert found[-1] == "r1 listens for 60 s before it asks for the first time"
+    assert found[-1] == "the querier on r1 waits 60 s before it sends its first query"
 
 
 def test_a_querier_that_lost_the_election():
     records = [*GONE, querier("10.77.0.5", switch="r1"), querier("10.77.0.2", 30.0, switch="r1")]
     assert reasons(asking(), records)[-1] == (
-        "r1 keeps silent: it takes n2 (10.77.0.2) for the querier, since 30.0 s [RFC 2236 section 3]"
+        "r1 sends no queries because it has treated n2 (10.77.0.2) as the elected querier since "
+        "30.0 s [RFC 2236 section 3]"
     )
 
 
 def test_queries_that_get_lost_on_their_way():
     impaired = replace(asking(), impaired=(lossy("r1", "eth0", Impairment(kind=FrameKind.IGMP, loss=1.0)),))
     assert reasons(impaired, GONE)[-2:] == (
-        "r1 asks, but its queries do not reach sw1",
-        "the cable r1 - sw1:p5 loses all IGMP",
+        "the queries from r1 do not reach sw1",
+        "queries are lost because the link r1 - sw1:p5 drops all IGMP",
     )
 
 
@@ -207,9 +218,12 @@ def test_a_forged_query_that_won():
         aged("p2", 290.0),
     ]
     assert reasons(replace(asking(), actions=(forged,)), records)[1:] == (
-        "no report renewed it: all queries since then were forged",
-        "the query from 10.77.0.3 at 45.0 s was forged by n3 (line 25)",
-        "r1 keeps silent: it takes n3 (10.77.0.3) for the querier, since 45.0 s [RFC 2236 section 3]",
+        "no report refreshed the membership, and every query since the last report was forged",
+        "n3 forged a query from 10.77.0.3 at 45.0 s (line 25)",
+        (
+            "r1 sends no queries because it has treated n3 (10.77.0.3) as the elected querier since "
+            "45.0 s [RFC 2236 section 3]"
+        ),
     )
 
 
@@ -221,17 +235,21 @@ ASKED = [query("10.77.0.5", at_s) for at_s in (0.0, 31.0, 156.0, 281.0)]
 @pytest.mark.parametrize(
     ("host", "asker", "why"),
     [
-        ({"answers_queries": False}, "10.77.0.5", "n2 never answers a query (host: answers_queries: off)"),
-        ({"reports": False}, "10.77.0.5", "n2 never reports its groups (host: reports: off)"),
+        (
+            {"answers_queries": False},
+            "10.77.0.5",
+            "n2 never answers queries (host setting `answers_queries: off`)",
+        ),
+        ({"reports": False}, "10.77.0.5", "n2 never sends membership reports (host setting `reports: off`)"),
         (
             {"ignores": (IgnoredQuery.FROM_ZERO,)},
             "0.0.0.0",
-            "n2 ignores the queries of 0.0.0.0: it takes none from an unspecified address",
+            "n2 ignores the queries from 0.0.0.0 because their source address is unspecified",
         ),
         (
             {"extra_delay_s": 12.0},
             "10.77.0.5",
-            "n2 answers queries 12 s late, when the answer counts no more",
+            "n2 delays its answers to queries by 12 s",
         ),
     ],
 )
@@ -244,52 +262,55 @@ def test_a_host_that_does_not_answer(host, asker, why):
 def test_a_strict_host_ignores_queries_without_router_alert():
     strict = emulated(ignores=(IgnoredQuery.WITHOUT_ROUTER_ALERT,))
     network = with_host(asking(router_alert=False), "n2", emulated=strict)
-    why = f"n2 ignores the queries of {R1}: it takes none without a Router Alert option"
+    why = f"n2 ignores the queries from {R1} because they lack the Router Alert option"
     assert reasons(network, [*GONE, *ASKED]) == (FORGOT, why)
 
 
 def test_a_strict_switch_drops_queries_without_router_alert():
     strict = with_switch(asking(router_alert=False), behaviour={"checks": (HeaderCheck.ROUTER_ALERT,)})
-    lacks = "they have no Router Alert option [RFC 9776 section 4; profile rfc]"
+    lacks = "they lack the Router Alert option [RFC 9776 section 4; profile rfc]"
     assert reasons(strict, GONE)[2:] == (
-        "r1 asks, but its queries do not reach sw1",
-        f"sw1 drops the queries of r1 unread: {lacks}",
+        "the queries from r1 do not reach sw1",
+        f"sw1 drops the queries from r1 because {lacks}",
     )
 
 
 def test_queries_that_the_hosts_cable_loses():
     impaired = replace(asking(), impaired=(lossy("sw1", "p2", Impairment(kind=FrameKind.IGMP, loss=1.0)),))
-    assert reasons(impaired, [*GONE, *ASKED]) == (FORGOT, "the cable sw1:p2 - n2 loses all IGMP")
+    assert reasons(impaired, [*GONE, *ASKED]) == (
+        FORGOT,
+        "queries are lost because the link sw1:p2 - n2 drops all IGMP",
+    )
 
 
 def test_reports_that_the_hosts_cable_loses():
     impaired = replace(asking(), impaired=(lossy("n2", "eth0", Impairment(kind=FrameKind.IGMP, loss=0.5)),))
     assert reasons(impaired, [*GONE, *ASKED]) == (
         FORGOT,
-        "reports are lost on the way: the cable n2 - sw1:p2 is impaired: loss 50%; of IGMP",
+        ("the reports from n2 can be lost because the link n2 - sw1:p2 is impaired (loss 50%; of IGMP)"),
     )
 
 
 @pytest.mark.parametrize(
     ("rule", "why"),
     [
-        (("-A", "INPUT", "-p", "igmp", "-j", "DROP"), f"{R1} asks, and n2 does not hear it: "),
-        (("-A", "OUTPUT", "-p", "igmp", "-j", "DROP"), "n2 reports, and "),
+        (("-A", "INPUT", "-p", "igmp", "-j", "DROP"), f"the queries from {R1}"),
+        (("-A", "OUTPUT", "-p", "igmp", "-j", "DROP"), "its outgoing membership reports"),
     ],
 )
 def test_a_firewall_that_drops_igmp(rule, why):
     command = FirewallCommand(tool="iptables", arguments=rule)
     guarded = with_host(asking(), "n2", firewall=(command,))
     found = reasons(guarded, [*GONE, *ASKED])
-    assert found == (FORGOT, f"{why}the firewall of n2 drops it: iptables {' '.join(rule)}")
+    assert found == (FORGOT, f"the firewall on n2 drops {why} (rule: iptables {' '.join(rule)})")
 
 
 def test_a_host_that_hears_others_keeps_its_report_back():
     flooding = with_switch(asking(), behaviour={"relay_reports_to": RelayTo.ALL})
     records = [*GONE, *ASKED, report("10.77.0.2", 5.0, "p2")]
     assert reasons(flooding, records)[-1] == (
-        "sw1 passes reports to every port, so n2 hears those of others and keeps its own back "
-        "[RFC 2236 section 3; profile rfc]"
+        "sw1 forwards membership reports to every port, so n2 receives the reports of other members"
+        " and suppresses its own [RFC 2236 section 3; profile rfc]"
     )
 
 
@@ -301,10 +322,10 @@ def test_a_leave_that_cut_a_shared_port_off():
     found = reasons(SPEED_ONE, [mode(), *OTHERS, member("p2"), gone])
     assert found == (
         (
-            "sw1 cut p2 (to n2) off at once at 15.1 s, on a leave of n3 (10.77.0.3), without asking "
-            "whether others are behind it (fast leave) [profile rfc]"
+            "sw1 uses fast leave, so a leave from n3 (10.77.0.3) removed port p2 (to n2) from the group"
+            " at 15.1 s without a query for other members [profile rfc]"
         ),
-        "n2 is behind the same port, wants the group still, and reports only when asked",
+        "n2 is still a member behind that port, but does not report until it is queried",
     )
 
 
@@ -320,10 +341,10 @@ def test_a_leave_that_nobody_contradicted():
     ]
     assert reasons(slow, records) == (
         (
-            "p2 (to n2) of sw1 ended at 26.1 s: nobody answered after the leave of n3 at 24.0 s "
-            "[RFC 2236 section 3]"
+            "sw1 removed port p2 (to n2) at 26.1 s because no member responded after n3 left the group "
+            "at 24.0 s [RFC 2236 section 3]"
         ),
-        "n2 answers queries 12 s late, when the answer counts no more",
+        "n2 delays its answers to queries by 12 s, so they arrive too late",
     )
 
 
@@ -341,8 +362,8 @@ def test_a_firewall_that_drops_the_question_after_a_leave(left_by):
         member("p2", 26.1, present=False, cause="left: no member answered after the leave"),
     ]
     why = reasons(guarded, records)[1]
-    assert why.startswith(f"{R1} asks for {GROUP}, and n2 does not hear it: the firewall of n2 drops it: ")
-    assert why.endswith("-d 224.0.0.1 -j DROP")
+    assert why.startswith(f"the firewall on n2 drops the queries for {GROUP} from {R1} (rule: ")
+    assert why.endswith("-d 224.0.0.1 -j DROP)")
 
 
 def test_who_left_in_records_is_known_by_its_wish():
@@ -353,15 +374,15 @@ def test_who_left_in_records_is_known_by_its_wish():
         Membership(at_s=24.0, node="n3", stream=1, joined=False),
         member("p2", 26.1, present=False, cause="left: no member answered after the leave"),
     ]
-    assert "after the leave of n3 at 24.0 s" in reasons(SPEED_ONE, records)[0]
+    assert "after n3 left the group at 24.0 s" in reasons(SPEED_ONE, records)[0]
 
 
 def test_a_join_that_the_kernel_refused():
     refused = Membership(at_s=-1.0, node="n2", stream=1, joined=True, error="ENOBUFS")
     limited = with_host(SPEED_ONE, "n2", most_memberships=20)
     assert reasons(limited, [mode(), *OTHERS, refused])[0] == (
-        f"n2 could not join {GROUP}: its socket is in 20 groups, "
-        "the most that net.ipv4.igmp_max_memberships allows"
+        f"n2 could not join {GROUP} because its socket has reached the limit of 20 groups "
+        "(net.ipv4.igmp_max_memberships)"
     )
     rejoined = [
         replace(refused, at_s=10.0, joined=False, error=""),
@@ -375,8 +396,8 @@ def test_a_link_that_flapped():
     flapped = replace(SPEED_ONE, actions=link_steps(60.0, 61.0, ends=ends))
     gone = member("p2", 60.1, present=False, cause="port p2 down")
     assert reasons(flapped, [mode(), *OTHERS, member("p2"), gone]) == (
-        "p2 (to n2) of sw1 was taken out at 60.1 s: port p2 down",
-        "n2 reports again only when asked, and nobody asks: sw1 has never heard a query",
+        "sw1 removed port p2 (to n2) from 239.192.0.1 at 60.1 s (port p2 down)",
+        "n2 does not report again until it is queried, and sw1 has never received a query",
         NOBODY,
     )
 
@@ -385,12 +406,12 @@ def test_a_restart_until_the_answer():
     gone = member("p2", 60.1, present=False, cause="switch restarted")
     records = [mode(), *OTHERS, member("p2"), gone, query("10.77.0.5", 21.0)]
     assert reasons(asking(), records, at_s=100.0)[1:] == (
-        f"n2 reports again only when asked, and nobody has asked since 21.0 s (query from {R1})",
-        "r1 asks every 125 s",
+        f"n2 does not report again until it is queried, and the last query was sent by {R1} at 21.0 s",
+        "the querier on r1 sends a query every 125 s, and the next query is not due yet",
     )
     again = [*records, query("10.77.0.5", 146.0)]
     assert reasons(asking(), again, at_s=150.0)[1:] == (
-        "n2 was asked again at 146.0 s, and has 10 s to answer",
+        "n2 was queried at 146.0 s and may take up to 10 s to answer",
     )
 
 
@@ -400,20 +421,20 @@ def test_a_restart_until_the_answer():
 @pytest.mark.parametrize(
     ("check", "host", "why"),
     [
-        (HeaderCheck.ROUTER_ALERT, {"router_alert": False}, "they have no Router Alert option"),
-        (HeaderCheck.HOPS, {"hops": 64}, "their TTL is 64, not 1"),
+        (HeaderCheck.ROUTER_ALERT, {"router_alert": False}, "they lack the Router Alert option"),
+        (HeaderCheck.HOPS, {"hops": 64}, "their TTL is 64 instead of 1"),
         (
             HeaderCheck.DESTINATION,
             {"reports_to": IPv4Address("224.0.0.2")},
-            "they go to 224.0.0.2, not to the group that they report",
+            "they are sent to 224.0.0.2 instead of the group address",
         ),
     ],
 )
 def test_reports_that_fail_a_check(check, host, why):
     strict = with_switch(with_host(asking(), "n2", emulated=emulated(**host)), behaviour={"checks": (check,)})
     assert reasons(strict, [mode(), *OTHERS, *ASKED]) == (
-        "no report of n2 ever came to sw1 at p2 (to n2)",
-        f"sw1 drops the reports of n2 unread: {why} [RFC 9776 section 4; profile rfc]",
+        "sw1 has never received a report from n2 on port p2 (to n2)",
+        f"sw1 drops the membership reports from n2 because {why} [RFC 9776 section 4; profile rfc]",
     )
 
 
@@ -423,12 +444,15 @@ def test_reports_that_fail_a_check(check, host, why):
         (
             {"most_groups": 1},
             [member("p3", group="239.1.1.1")],
-            "the table of sw1 is full: it has room for 1 groups [profile rfc]",
+            (
+                "the snooping table of sw1 is full (limit: 1 group), so it cannot add 239.192.0.1 [profile "
+                "rfc]"
+            ),
         ),
         (
             {"most_groups_per_port": 1},
             [member("p3"), member("p2", group="239.1.1.1")],
-            "p2 of sw1 has its 1 groups and gets no more [profile rfc]",
+            ("port p2 on sw1 has reached its limit of 1 group, so it cannot join 239.192.0.1 [profile rfc]"),
         ),
     ],
 )
@@ -440,7 +464,9 @@ def test_reports_that_a_switch_does_not_enter(behaviour, records, why):
 def test_a_switch_that_learns_no_members_on_router_ports():
     ovs = with_switch(SPEED_ONE, behaviour={"no_members_on_router_ports": True})
     records = [mode(unregistered="drop"), router_port("p2"), report("10.77.0.2", 1.0, "p2")]
-    assert reasons(ovs, records) == ("sw1 learns no members on p2, since it is a router port",)
+    assert reasons(ovs, records) == (
+        "sw1 does not learn group members on port p2 because it is a router port",
+    )
 
 
 def test_joins_of_any_source_in_the_ssm_range():
@@ -449,8 +475,8 @@ def test_joins_of_any_source_in_the_ssm_range():
     records = [mode(), report("10.77.0.2", 1.0, "p2", group="232.1.1.1")]
     assert reasons(strict, records) == (
         (
-            "sw1 ignores joins of any source in the range of source-specific multicast, where 232.1.1.1 is "
-            "[RFC 4604 section 3]"
+            "sw1 ignores any-source joins for 232.1.1.1 because the group is in the source-specific "
+            "multicast (SSM) range [RFC 4604 section 3]"
         ),
     )
 
@@ -472,12 +498,13 @@ def test_a_bridge_floods_until_it_knows_a_querier():
         return True
 
     hop = bridge([mode(), *OTHERS], 30.0, everything)
-    assert hop.why == "floods every group as long as it knows no querier"
+    assert hop.why == "sw1 floods all groups until it detects a querier"
     knows = [mode(), *OTHERS, querier("10.77.0.5", 20.0), query("10.77.0.5", 20.0)]
     assert bridge(knows, 100.0, None).passes is False
-    assert bridge(knows, 300.0, everything).why == "floods every group as long as it knows no querier"
+    assert bridge(knows, 300.0, everything).why == "sw1 floods all groups until it detects a querier"
     assert (
-        bridge(knows, 25.0, everything).why == "floods every group: hosts have 10 s to answer the first query"
+        bridge(knows, 25.0, everything).why
+        == "sw1 floods all groups for 10 s while hosts answer the first query"
     )
 
 
@@ -486,8 +513,9 @@ def test_a_bridge_that_says_no_causes_is_believed_by_its_tables():
     records = [mode(), *OTHERS, member("p2", **told_by), member("p2", 260.5, present=False, **told_by)]
     records += [querier("10.77.0.5"), query("10.77.0.5", 20.0)]
     hop = bridge(records, 270.0, None)
-    assert (
-        hop.because[0] == f"p2 (to n2) of sw1 aged out at 260.5 s, 260 s after the last report of n2 {AGEING}"
+    assert hop.because[0] == (
+        "the membership of port p2 (to n2) on sw1 expired at 260.5 s, 260 s after the last report "
+        f"from n2 {AGEING}"
     )
 
 
@@ -498,7 +526,7 @@ def test_what_took_a_bridges_entry_out_is_the_step_of_that_moment():
     records += [querier("10.77.0.5"), query("10.77.0.5", 20.0)]
     found = explained(replace(BRIDGE, actions=(restart,)), records, at_s=100.0)
     assert found.stopped_at.because[0] == (
-        'p2 (to n2) of sw1 was taken out at 60.3 s: "restart sw1" at 60.0 s (line 17)'
+        'sw1 removed port p2 (to n2) from 239.192.0.1 at 60.3 s, after "restart sw1" at 60.0 s (line 17)'
     )
 
 
@@ -521,9 +549,12 @@ def test_mld_has_reasons_of_its_own():
         *ASKED,
     ]
     assert reasons(six, records) == (
-        "p2 (to n2) of sw1 aged out at 260.5 s, 260 s after the last report of n2 [RFC 2710 section 7.4]",
-        "no report renewed it: nobody asks: sw1 has never heard a query",
-        "the only querier of this network asks in IGMP, nobody asks in MLD",
+        (
+            "the membership of port p2 (to n2) on sw1 expired at 260.5 s, 260 s after the last report "
+            "from n2 [RFC 2710 section 7.4]"
+        ),
+        "no report refreshed the membership, and sw1 has never received a query",
+        "the network has an IGMP querier but no MLD querier",
     )
 
 
@@ -533,5 +564,8 @@ def test_a_second_querier_of_an_older_version_takes_the_sources_away():
     records = [mode(), *(member(port, group="232.1.1.1") for port in ("p2", "p3"))]
     records += [aged("p2", 260.5, group="232.1.1.1"), *ASKED]
     found = reasons(replace(network, streams=(ssm,)), records)
-    assert found[1] == "n2 reports without sources, since r1 asks in IGMPv2 [RFC 9776 section 7.2.1]"
-    assert found[2].startswith("sw1 ignores joins of any source in the range of source-specific multicast")
+    assert (
+        found[1]
+        == "r1 sends IGMPv2 queries, so n2 omits the sources from its reports [RFC 9776 section 7.2.1]"
+    )
+    assert found[2].startswith("sw1 ignores any-source joins for 232.1.1.1 because the group is in the")

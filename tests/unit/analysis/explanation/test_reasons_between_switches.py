@@ -33,10 +33,10 @@ def long_chain():
 CHAIN = long_chain()
 SPLIT = [mode("sw1"), mode("sw2"), member("p1", switch="sw1"), member("p2", switch="sw2")]
 KEPT = (
-    "no report of n2 ever came to sw1 at p9 (to sw2)",
+    "sw1 has never received a report from n2 on port p9 (to sw2)",
     (
-        "sw2 knows n2 at p2, but passes reports to router ports only, and p9 (to sw1) is none "
-        "[RFC 4541 section 2.1.1 (1)]"
+        "sw2 has n2 as a member on port p2, but forwards reports only to router ports, and p9 (to "
+        "sw1) is not a router port [RFC 4541 section 2.1.1 (1)]"
     ),
 )
 
@@ -44,7 +44,7 @@ KEPT = (
 def test_two_halves_without_a_querier():
     assert reasons(CHAIN, SPLIT) == (
         *KEPT,
-        "no query ever made it one: nobody asks, sw2 has never heard a query",
+        "sw2 has never received a query from which to learn a router port",
         NOBODY,
     )
 
@@ -55,15 +55,15 @@ def test_class_b_is_two_halves_too_until_its_own_entries_age():
     later = [*flooding, aged("p1", 261.0, switch="sw1")]
     found = explained(CHAIN, later, at_s=300.0, fate=lambda s, r, n: True)
     assert found.stopped_at is None
-    assert "such a group floods" in found.hops[2].why
+    assert "floods unregistered groups" in found.hops[2].why
 
 
 def test_a_querier_without_an_address_makes_no_router_port():
     records = [*SPLIT, query("0.0.0.0", 12.0, port="p9", switch="sw2")]
     assert reasons(CHAIN, records)[2:] == (
         (
-            "the only queries that came in at p9 are from 0.0.0.0, the first at 12.0 s, and such make no "
-            "router port [RFC 4541 section 2.1.1 (2)]"
+            "all queries on port p9 since 12.0 s have had the source address 0.0.0.0, and sw2 does not "
+            "learn router ports from such queries [RFC 4541 section 2.1.1 (2)]"
         ),
     )
 
@@ -76,10 +76,10 @@ def test_a_querier_on_the_members_side_makes_the_near_port_one():
         query("0.0.0.0", 12.0, port="p9", switch="sw1"),
     ]
     assert reasons(CHAIN, records)[2:] == (
-        "sw2 itself asks on that side; so sw1:p9 should be a router port, and is none",
+        "the querier sw2 is behind sw1:p9, so that port should be a router port, but it is not one",
         (
-            "the only queries that came in at p9 are from 0.0.0.0, the first at 12.0 s, and such make no "
-            "router port [RFC 4541 section 2.1.1 (2)]"
+            "all queries on port p9 since 12.0 s have had the source address 0.0.0.0, and sw1 does not "
+            "learn router ports from such queries [RFC 4541 section 2.1.1 (2)]"
         ),
     )
 
@@ -97,10 +97,13 @@ def test_a_router_port_that_is_forgotten_too_early():
     ]
     assert reasons(early, records, at_s=200.0) == (
         (
-            f"p9 (to sw2) of sw1 is no router port since 160.0 s: no query came in there for 60 s, the last "
-            f"at 100.0 s from {R1}"
+            "router port p9 (to sw2) on sw1 expired at 160.0 s after 60 s without a query; the last "
+            f"query arrived at 100.0 s from {R1}"
         ),
-        "queries come every 125 s, and sw1 forgets a router port after 60 s [profile rfc]",
+        (
+            "the querier on r1 sends a query every 125 s, but sw1 expires its router port after 60 s "
+            "[profile rfc]"
+        ),
     )
 
 
@@ -111,8 +114,8 @@ def test_a_router_port_that_only_came_now():
         router_port("p9", 290.0, switch="sw2", cause="query from 10.77.0.1"),
     ]
     assert reasons(CHAIN, records)[1:3] == (
-        "p9 of sw2 is a router port only since 290.0 s (query from 10.77.0.1)",
-        "n2 reports again only when asked, and nobody asks: sw1 has never heard a query",
+        "port p9 on sw2 did not become a router port until 290.0 s (query from 10.77.0.1)",
+        "n2 does not report again until it is queried, and sw1 has never received a query",
     )
 
 
@@ -121,16 +124,18 @@ def test_a_trunk_that_was_plugged_later():
     off = with_switch(later, "sw2", behaviour={"snooping": False})
     records = [mode("sw1"), mode("sw2", snooping=False), member("p1")]
     assert reasons(off, records) == (
-        "no report of n2 ever came to sw1 at p9 (to sw2)",
-        'the way is open only since "link sw1:p9 - sw2:p9 up" at 30.0 s (line 15)',
-        "n2 reports again only when asked, and nobody asks: sw1 has never heard a query",
+        "sw1 has never received a report from n2 on port p9 (to sw2)",
+        'the path from n2 to sw1 was not available until 30.0 s ("link sw1:p9 - sw2:p9 up", line 15)',
+        "n2 does not report again until it is queried, and sw1 has never received a query",
         NOBODY,
     )
 
 
 def test_an_entry_of_the_far_switch_that_aged_is_the_root():
     records = [*SPLIT, aged("p2", 262.0, switch="sw2")]
-    assert reasons(CHAIN, records)[1].startswith("p2 (to n2) of sw2 aged out at 262.0 s, 260 s after")
+    assert reasons(CHAIN, records)[1].startswith(
+        "the membership of port p2 (to n2) on sw2 expired at 262.0 s, 260 s after"
+    )
 
 
 def test_reports_lost_on_the_trunk():
@@ -139,6 +144,6 @@ def test_reports_lost_on_the_trunk():
     )
     relays = [*SPLIT, router_port("p9", switch="sw2")]
     assert reasons(lossy_trunk, relays) == (
-        "no report of n2 ever came to sw1 at p9 (to sw2)",
-        "reports are lost on the way: the cable sw2:p9 - sw1:p9 loses all multicast",
+        "sw1 has never received a report from n2 on port p9 (to sw2)",
+        "the reports from n2 are lost because the link sw2:p9 - sw1:p9 drops all multicast",
     )

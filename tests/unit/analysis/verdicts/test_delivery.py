@@ -41,7 +41,7 @@ def test_everything():
     verdict = one(PLAN, run(PLAN, traffic(PLAN)), all_of())
     assert verdict.status is Status.PASSED
     assert verdict.expected == "all datagrams arrive from 0.0 s to 60.0 s"
-    assert verdict.got == "12 pairs as expected: 720 of 720 datagrams arrived"
+    assert verdict.got == "720 of 720 datagrams arrived across 12 pairs, as expected"
     assert verdict.first_wrong is None
     assert verdict.matrix.senders == verdict.matrix.receivers == ("n1", "n2", "n3", "n4")
     assert verdict.matrix.rows[0] == (Reception.NOT_JUDGED, Reception.ALL, Reception.ALL, Reception.ALL)
@@ -59,7 +59,7 @@ def test_one_datagram_too_few():
 
     verdict = one(PLAN, run(PLAN, traffic(PLAN, fate)), all_of())
     assert verdict.status is Status.FAILED
-    assert verdict.got == "1 of 12 pairs lost datagrams; worst n2 -> n4: 1 of 60 lost (1.67%)"
+    assert verdict.got == "1 of 12 pairs lost datagrams; the worst pair, n2 -> n4, lost 1 of 60 (1.67%)"
     assert verdict.first_wrong == Wrong(sender="n2", receiver="n4", at_s=33.0, what="lost")
     assert verdict.matrix.wrong == (("n2", "n4"),)
     assert verdict.matrix.rows[1][3] is Reception.SOME
@@ -80,7 +80,7 @@ def test_none():
 def test_one_datagram_too_many():
     verdict = one(PLAN, run(PLAN, traffic(PLAN, before(26))), none_of(from_s=25.0))
     assert verdict.status is Status.FAILED
-    assert verdict.got == "12 of 12 pairs received datagrams, the last at 25.0 s"
+    assert verdict.got == "12 of 12 pairs received datagrams, most recently at 25.0 s"
     assert verdict.first_wrong == Wrong(sender="n1", receiver="n2", at_s=25.0, what="delivered")
 
 
@@ -110,8 +110,11 @@ def test_the_worst_pair_is_named():
         return n >= {"n1": 0, "n2": 10, "n3": 30, "n4": 5}[receiver]
 
     verdict = one(PLAN, run(PLAN, traffic(PLAN, fate)), delivery(0.0, 0.1))
-    assert verdict.got == "6 of 12 pairs lost datagrams; worst n1 -> n3: 30 of 60 lost (50%)"
-    assert verdict.expected == "every pair loses at most 10% from 0.0 s to 60.0 s"
+    assert verdict.got == "6 of 12 pairs lost datagrams; the worst pair, n1 -> n3, lost 30 of 60 (50%)"
+    assert (
+        verdict.expected
+        == "every sender-receiver pair loses at most 10% of its datagrams from 0.0 s to 60.0 s"
+    )
 
 
 def test_only_what_was_sent_is_judged():
@@ -124,7 +127,10 @@ def test_nothing_sent_is_no_pass():
     for expectation in (all_of(), none_of()):
         verdict = one(PLAN, run(PLAN), expectation)
         assert verdict.status is Status.INCONCLUSIVE
-        assert verdict.got == "nothing was sent from 0.0 s to 60.0 s, although 240 datagrams were due"
+        assert (
+            verdict.got
+            == "nothing was sent from 0.0 s to 60.0 s, although the schedule contains 240 datagrams"
+        )
 
 
 def test_a_refused_sender_fails_what_it_should_have_delivered():
@@ -132,12 +138,12 @@ def test_a_refused_sender_fails_what_it_should_have_delivered():
     others = [record for record in traffic(PLAN) if record.sender != "n1"]
     verdict = one(PLAN, run(PLAN, [refused], others), all_of())
     assert verdict.status is Status.FAILED
-    assert verdict.got == "n1 sent nothing: the kernel answered ENETUNREACH"
+    assert verdict.got == "n1 sent nothing because the kernel returned an error: ENETUNREACH"
     silence = [record for record in traffic(PLAN, nothing) if record.sender != "n1"]
     assert one(PLAN, run(PLAN, [refused], silence), none_of()).status is Status.PASSED
     verdict = one(PLAN, run(PLAN, [refused]), none_of())
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got.endswith("although 240 datagrams were due, the kernel answered ENETUNREACH")
+    assert verdict.got.endswith("contains 240 datagrams; the kernel returned an error: ENETUNREACH")
 
 
 def test_a_sender_without_any_record_leaves_it_open():
@@ -150,7 +156,7 @@ def test_a_sender_without_any_record_leaves_it_open():
 def test_nothing_due_is_no_pass():
     verdict = one(PLAN, run(PLAN, traffic(PLAN)), all_of(from_s=3.2, until_s=3.8))
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got == "no datagram was due from 3.2 s to 3.8 s, so there is nothing to judge"
+    assert verdict.got == "no datagrams were scheduled from 3.2 s to 3.8 s, so there is nothing to evaluate"
 
 
 def test_nobody_to_judge():
@@ -158,7 +164,7 @@ def test_nobody_to_judge():
     verdict = one(alone, run(alone, traffic(alone)), all_of(of=alone))
     assert verdict.status is Status.INCONCLUSIVE
     assert verdict.got.startswith(
-        "no receiver to judge from 0.0 s to 60.0 s: there is no member other than the sender"
+        "there is no receiver to evaluate from 0.0 s to 60.0 s: either the group has no members other than"
     )
 
 
@@ -204,11 +210,11 @@ def test_who_is_not_watched_is_not_judged():
     records = run(blind, traffic(blind))
     verdict = one(blind, records, none_of(of=blind, audience=Audience.NON_MEMBERS))
     assert verdict.status is Status.INCONCLUSIVE
-    assert "no host that is not a member is watched" in verdict.got
+    assert "no host outside the group is monitored" in verdict.got
     named = all_of(of=blind, audience=Audience.NAMED, names=("n2", "n3"))
     verdict = one(blind, records, named)
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got.endswith("but n3 could not be watched")
+    assert verdict.got.endswith("but n3 could not be monitored")
 
 
 def test_unicast_is_heard_by_its_receivers():
@@ -254,7 +260,7 @@ def test_what_is_due_at_the_moment_of_leaving_is_not_judged():
     short = all_of(of=leaving, from_s=19.5, until_s=20.5)
     verdict = one(leaving, run(leaving, left, traffic(leaving)), short)
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got.endswith("or every datagram was too close to a step of the timeline")
+    assert verdict.got.endswith("or every datagram was sent too close to a timeline step")
 
 
 # --- matrices ---------------------------------------------------------------------------------------------
@@ -274,7 +280,7 @@ HALVES = (("n1", ("n2",)), ("n2", ("n1",)), ("n3", ("n4",)), ("n4", ("n3",)))
 def test_a_matrix_as_written():
     verdict = one(PLAN, run(PLAN, traffic(PLAN, halves)), matrix(*HALVES))
     assert verdict.status is Status.PASSED
-    assert verdict.got == "12 pairs as in the matrix"
+    assert verdict.got == "delivery matches the matrix for 12 pairs"
 
 
 def test_a_matrix_with_too_much_and_too_little():
@@ -285,9 +291,9 @@ def test_a_matrix_with_too_much_and_too_little():
 
     verdict = one(PLAN, run(PLAN, traffic(PLAN, fate)), matrix(*HALVES))
     assert verdict.status is Status.FAILED
-    assert (
-        verdict.got
-        == "6 of 12 pairs not as in the matrix: 4 lost datagrams, 2 received datagrams that should not arrive"
+    assert verdict.got == (
+        "delivery differs from the matrix for 6 of 12 pairs: 4 lost datagrams, 2 received "
+        "unexpected datagrams"
     )
     assert verdict.first_wrong.at_s == 0.0
     assert verdict.matrix.wrong == (
@@ -307,7 +313,10 @@ def test_a_receiver_that_cannot_be_judged_leaves_the_matrix_open():
     expectation = ExpectMatrix(where=where(), subject=subject(OUTSIDER), hears=(("n1", ("n2", "n3")),))
     verdict = one(OUTSIDER, records, expectation)
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got == "1 pair as in the matrix, but not judged: n1 -> n3"
+    assert (
+        verdict.got
+        == "delivery matches the matrix for 1 pair, but these pairs could not be evaluated: n1 -> n3"
+    )
 
 
 def test_a_refused_sender_fails_its_row():
@@ -315,7 +324,7 @@ def test_a_refused_sender_fails_its_row():
     others = [record for record in traffic(PLAN, halves) if record.sender != "n1"]
     verdict = one(PLAN, run(PLAN, [refused], others), matrix(*HALVES))
     assert verdict.status is Status.FAILED
-    assert "n1 sent nothing: the kernel answered ENETDOWN" in verdict.got
+    assert "n1 sent nothing because the kernel returned an error: ENETDOWN" in verdict.got
     dumb = matrix(("n1", ()), *HALVES[2:])
     assert one(PLAN, run(PLAN, [refused], others), dumb).status is Status.PASSED
 

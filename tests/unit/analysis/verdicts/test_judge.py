@@ -69,7 +69,10 @@ def test_what_lies_before_the_end_of_a_short_run_is_judged():
     assert one(records, early).status is Status.PASSED
     verdict = one(records, ALL)
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got == "the run ended at 12.01 s, before 60.0 s (broken: sw1 is gone)"
+    assert (
+        verdict.got
+        == "the run ended at 12.01 s (broken: sw1 is gone), but the expectation needs data up to 60.0 s"
+    )
     assert one(records, TABLES).status is Status.INCONCLUSIVE
 
 
@@ -77,7 +80,7 @@ def test_a_killed_run_has_no_end_in_its_records():
     records = run(PLAN, traffic(PLAN, until_s=13.0))[:-1]
     verdict = one(records, ALL)
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got.endswith("before 60.0 s (its records have no end)")
+    assert verdict.got.endswith("(the records are incomplete), but the expectation needs data up to 60.0 s")
     assert one([], ALL).status is Status.INCONCLUSIVE
 
 
@@ -116,9 +119,7 @@ def test_losses_of_this_machine(expectation, fate, alone, with_drops):
     assert one(run(PLAN, records), expectation).status is alone
     verdict = one(run(PLAN, [BACKLOG], records), expectation)
     assert verdict.status is with_drops
-    words = (
-        "this machine dropped 12 frames (netdev backlog) while it ran, so there is no verdict on the scenario"
-    )
+    words = "this host dropped 12 frames during the run (netdev backlog), so the result is inconclusive"
     assert verdict.machine == (words if with_drops is Status.INCONCLUSIVE else "")
 
 
@@ -178,7 +179,7 @@ def test_losses_after_the_window_explain_nothing():
 def test_a_late_machine(expectation, fate, status):
     verdict = one(run(PLAN, [LATE], traffic(PLAN, fate)), expectation)
     assert verdict.status is status
-    words = "this machine ran 2.5 s late (scenario time), so there is no verdict on the scenario"
+    words = "this host had a scheduling delay of 2.5 s (scenario time), so the result is inconclusive"
     assert verdict.machine == (words if status is Status.INCONCLUSIVE else "")
 
 
@@ -254,7 +255,7 @@ def test_words_of_changes():
     )
     assert words.change(replace(mode, snooping=False, cause=NO_CAUSE)) == "22.0 s sw1: snooping is off"
     gone = TableLine(at_s=23.0, switch="sw1", table="querier", present=False, address="10.77.0.9")
-    assert words.change(gone) == "23.0 s sw1: querier 10.77.0.9 is gone"
+    assert words.change(gone) == "23.0 s sw1: querier 10.77.0.9 is no longer present"
     port = replace(gone, at_s=24.0, table="router-port", port="p2", cause=cause_of("aged out"))
     assert words.change(port) == "24.0 s sw1: p2 is no longer a router port (aged out)"
     report = cause_of("report from 10.77.0.3")

@@ -35,7 +35,7 @@ def test_no_load():
     verdict = one(run(PLAN, traffic(PLAN)), load(0.0, 0.0))
     assert verdict.status is Status.PASSED
     assert verdict.expected.startswith("exactly 0% of the datagrams reach each host that has not joined")
-    assert verdict.got == "worst host n3: 0 of 180 datagrams (0%)"
+    assert verdict.got == "the worst host, n3, received 0 of 180 datagrams (0%)"
 
 
 def test_the_share_is_of_what_others_sent():
@@ -43,7 +43,10 @@ def test_the_share_is_of_what_others_sent():
     assert one(records, load(0.0, 0.2)).status is Status.PASSED
     verdict = one(records, load(0.0, 0.19))
     assert verdict.status is Status.FAILED
-    assert verdict.got == "1 of 2 hosts outside this range; worst n4: 36 of 180 datagrams (20%)"
+    assert verdict.got == (
+        "the share is outside this range on 1 of 2 hosts; the worst host, n4, received 36 of 180 "
+        "datagrams (20%)"
+    )
     assert verdict.first_wrong.receiver == "n4"
     assert verdict.first_wrong.what == "delivered"
 
@@ -53,7 +56,10 @@ def test_a_flood_has_to_reach_everybody():
     assert one(records, load(0.5, 1.0)).status is Status.PASSED
     verdict = one(records, load(0.99, 1.0))
     assert verdict.status is Status.FAILED
-    assert verdict.got == "1 of 2 hosts outside this range; worst n3: 90 of 180 datagrams (50%)"
+    assert verdict.got == (
+        "the share is outside this range on 1 of 2 hosts; the worst host, n3, received 90 of 180 "
+        "datagrams (50%)"
+    )
     assert verdict.first_wrong.at_s == 1.0
 
 
@@ -79,7 +85,10 @@ def test_members_of_one_group_may_be_loaded_with_another():
     members = load(0.0, 0.1, Audience.MEMBERS, of=both, streams=(1, 2))
     verdict = one(records, members, both)
     assert verdict.status is Status.FAILED
-    assert verdict.got == "1 of 3 hosts outside this range; worst n1: 120 of 120 datagrams (100%)"
+    assert verdict.got == (
+        "the share is outside this range on 1 of 3 hosts; the worst host, n1, received 120 of 120 "
+        "datagrams (100%)"
+    )
 
 
 def test_no_load_without_traffic_is_no_pass():
@@ -87,7 +96,7 @@ def test_no_load_without_traffic_is_no_pass():
     everyone = plan(speed=1.0)
     verdict = one(run(everyone, traffic(everyone)), load(0.0, 0.0, of=everyone), everyone)
     assert verdict.status is Status.INCONCLUSIVE
-    assert "no receiver to judge" in verdict.got
+    assert "no receiver to evaluate" in verdict.got
 
 
 # --- tables -----------------------------------------------------------------------------------------------
@@ -159,7 +168,7 @@ def test_tables(expectation, got):
 
 def test_the_last_change_is_the_cause():
     verdict = one(run(PLAN, LINES), tables(27.0, groups=((GROUP, ("p1", "p2")),)))
-    assert verdict.cause == f"26.0 s sw1: p2 is no longer a member of {GROUP} (aged out)"
+    assert verdict.cause == f"26.0 s sw1: p2 is no longer a member port for {GROUP} (aged out)"
     assert verdict.expected == f"sw1 at 27.0 s: {GROUP} -> p1 p2"
 
 
@@ -176,7 +185,7 @@ def test_a_table_that_changes_at_that_very_moment_is_neither_right_nor_wrong():
     both = tables(26.5, groups=((GROUP, ("p1", "p2")),))
     verdict = one(run(fast, LINES), both, fast)
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got.endswith("but the tables changed at that very moment")
+    assert verdict.got.endswith("but the tables changed too close to that time for a reliable result")
     assert one(run(PLAN, LINES), both).status is Status.FAILED
 
 

@@ -68,15 +68,17 @@ def test_queries_are_counted_by_what_they_are(expectation, status):
 
 def test_a_failure_says_which_queries_came_instead():
     verdict = one(queries(2, version=3, addresses=(IPv4Address(R2),), source="r2"))
-    assert verdict.expected == "at least 2 general queries of IGMPv3 from r2 to n1 from 0.0 s to 60.0 s"
-    assert verdict.got == f"n1 got 1, but 2 of IGMPv2 from {R1}"
-    assert one(queries(1, hosts=("n2",), group=GROUP)).got == "n2 got none"
+    assert verdict.expected == "at least 2 IGMPv3 general queries from r2 at n1 from 0.0 s to 60.0 s"
+    assert verdict.got == f"n1 received 1 matching query, plus 2 IGMPv2 queries from {R1}"
+    assert one(queries(1, hosts=("n2",), group=GROUP)).got == "n2 received no matching queries"
 
 
 def test_where_none_came_it_says_why():
-    nobody = "no switch, router or host of this network runs a querier"
-    assert one(queries(1, hosts=("n2",))).got == f"n2 got none: {nobody}"
-    assert one(queries(1, hosts=("n2",), dialect=Dialect.MLD)).got == "n2 got none"
+    verdict = one(queries(1, hosts=("n2",)))
+    assert verdict.got == "n2 received no matching queries"
+    assert verdict.cause == "No switch, router or host in the network runs an IGMP querier."
+    assert not one(queries(1, hosts=("n2",), dialect=Dialect.MLD)).cause
+    assert one(queries(1, hosts=("n2",), dialect=Dialect.MLD)).got == "n2 received no matching queries"
 
 
 def test_a_query_at_the_very_end_of_the_window_is_on_neither_side():
@@ -88,7 +90,7 @@ def test_a_query_at_the_very_end_of_the_window_is_on_neither_side():
 def test_where_nobody_listened_there_is_no_verdict():
     verdict = one(queries(1, hosts=("n3",)))
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got == "in this run nobody listened for queries at n3"
+    assert verdict.got == "this run did not record queries at n3"
 
 
 def test_what_this_machine_lost_may_have_been_a_query():
@@ -109,4 +111,4 @@ def test_whom_a_router_takes_for_the_querier():
     (verdict,) = judge(the_plan, run(the_plan, [line], traffic(the_plan)), [expectation])
     assert verdict.status is Status.FAILED
     assert verdict.got == f"r1 at 20.0 s: querier: {R1}"
-    assert verdict.cause.startswith(f"10.0 s r1: querier {R1} became known")
+    assert verdict.cause.startswith(f"10.0 s r1: querier {R1} was learned")

@@ -128,16 +128,16 @@ def test_all_figures_in_their_bounds_pass():
     )
     found = verdict(wanted)
     assert found.status is Status.PASSED
-    assert found.got == "6 reports: lost 0%, the last answers at 19.0 s, exit status 0"
+    assert found.got == "6 reports: lost 0%, last reply at 19.0 s, exit status 0"
 
 
 @pytest.mark.parametrize(
     ("figures", "said"),
     [
-        ({"loss": (0.0, 0.1)}, "10 of 20 answers lost (50%), the last one arrived at 9.0 s"),
-        ({"loss": (0.6, 1.0)}, "10 of 20 answers lost (50%), the last one arrived at 9.0 s"),
-        ({"last_s": (15.0, 20.0)}, "the last answer arrived at 9.0 s"),
-        ({"first": (2, UNBOUNDED)}, "first answer 1"),
+        ({"loss": (0.0, 0.1)}, "10 of 20 replies lost (50%), and the last reply arrived at 9.0 s"),
+        ({"loss": (0.6, 1.0)}, "10 of 20 replies lost (50%), and the last reply arrived at 9.0 s"),
+        ({"last_s": (15.0, 20.0)}, "the last reply arrived at 9.0 s"),
+        ({"first": (2, UNBOUNDED)}, "first reply 1"),
         ({"distance": (1, 3)}, "distance 0"),
         ({"size": (100, UNBOUNDED)}, "size 69"),
         ({"duplicates": (1, UNBOUNDED)}, "0 duplicates"),
@@ -153,8 +153,8 @@ def test_each_figure_out_of_its_bounds_fails(figures, said):
 def test_the_matrix_and_the_first_wrong_name_the_pair():
     found = verdict(expect(loss=(0.0, 0.0)), {("n1", "n3"): {"last": 10}})
     assert found.status is Status.FAILED
-    lost = "10 of 20 answers lost (50%), the last one arrived at 9.0 s"
-    assert found.got == f"1 of 6 reports wrong, first n1's about n3: {lost}"
+    lost = "10 of 20 replies lost (50%), and the last reply arrived at 9.0 s"
+    assert found.got == f"1 of 6 reports out of range; first on n1 for n3: {lost}"
     assert found.matrix is not None
     assert found.matrix.wrong == (("n3", "n1"),)
     row = found.matrix.rows[found.matrix.senders.index("n3")]
@@ -185,13 +185,13 @@ def test_a_peer_that_never_answered_lost_everything(disturbed):
     *before, end = silent()
     (found,) = judge(with_tool(expectation=wanted), [*before, *disturbed, end])
     assert found.status is Status.FAILED
-    assert "n1's about n3: it never answered" in found.got
+    assert "on n1 for n3: the peer never replied" in found.got
 
 
 def test_a_tool_that_goes_on_has_reported_nothing():
     found = verdict(expect(loss=(0.0, 1.0)), ends=False)
     assert found.status is Status.FAILED
-    assert found.got == "test did not end on n1 n2 n3"
+    assert found.got == "test did not finish on n1 n2 n3"
 
 
 def test_without_figures_what_was_asked_and_heard_counts():
@@ -291,7 +291,7 @@ def test_two_runs_part_where_their_reports_do(last, parts):
         (one,) = found
         assert one.subject is DifferenceKind.REPORT
         assert (one.hop, one.hosts) == ("n1", ("n3", "n1"))
-        assert one.right == "lost 60% of 20 multicast answers of n3 (test)"
+        assert one.right == "lost 60% of 20 multicast responses from n3 (test)"
 
 
 def test_two_runs_part_where_a_tool_ends_otherwise():
@@ -299,4 +299,4 @@ def test_two_runs_part_where_a_tool_ends_otherwise():
     ours, theirs = (History(records(status=status), plan) for status in (0, 1))
     found = list(report_differences(plan, ours, theirs, 24.0, 30.0))
     assert [one.hop for one in found] == list(HOSTS)
-    assert found[0].left == "ends test with exit status 0"
+    assert found[0].left == "reports exit status 0 for test"

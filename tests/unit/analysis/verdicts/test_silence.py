@@ -31,7 +31,7 @@ def test_where_nothing_is_lost_a_silence_is_as_long_as_the_period():
     assert one(silence(most_s=1.0), everything).status is Status.PASSED
     verdict = one(silence(most_s=0.9), everything)
     assert verdict.status is Status.FAILED
-    assert verdict.expected == "somebody is heard at least every 0.9 s from 0.0 s to 60.0 s"
+    assert verdict.expected == "no receiver has a gap in traffic longer than 0.9 s from 0.0 s to 60.0 s"
 
 
 @pytest.mark.parametrize(("most_s", "status"), [(11.0, Status.PASSED), (10.9, Status.FAILED)])
@@ -40,7 +40,9 @@ def test_a_silence_lasts_from_the_last_heard_to_the_next(most_s, status):
     verdict = one(silence(most_s=most_s), but(20, 30))
     assert verdict.status is status
     if status is Status.FAILED:
-        assert verdict.got == ("4 of 4 receivers not so; n2 heard nobody for 11.0 s, from 19.0 s to 30.0 s")
+        assert verdict.got == (
+            "4 of 4 receivers failed; n2 received nothing for 11.0 s, from 19.0 s to 30.0 s"
+        )
         assert verdict.first_wrong.at_s == 20.0 and verdict.first_wrong.what == "lost"
 
 
@@ -49,7 +51,7 @@ def test_one_sender_is_enough():
     to_n2 = silence(most_s=1.0, audience=Audience.NAMED, names=("n2",))
     assert one(to_n2, only_n1).status is Status.PASSED
     verdict = one(silence(most_s=1.0), only_n1)
-    assert verdict.got == "1 of 4 receivers not so; n1 heard nobody for 41.0 s, from 19.0 s to 60.0 s"
+    assert verdict.got == "1 of 4 receivers failed; n1 received nothing for 41.0 s, from 19.0 s to 60.0 s"
 
 
 def test_a_silence_ends_with_the_window_and_with_the_stream():
@@ -71,7 +73,7 @@ def test_a_silence_can_be_wanted():
     assert one(silence(least_s=10.0), but(20, 30)).status is Status.PASSED
     verdict = one(silence(least_s=12.0), but(20, 30))
     assert verdict.status is Status.FAILED
-    assert verdict.first_wrong.at_s == 30.0 and verdict.first_wrong.what == "heard"
+    assert verdict.first_wrong.at_s == 30.0 and verdict.first_wrong.what == "received"
     assert one(silence(least_s=60.0), nothing).status is Status.PASSED
 
 

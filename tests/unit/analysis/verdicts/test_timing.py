@@ -30,7 +30,7 @@ def one(records, expectation):
 def test_a_stop_in_its_range():
     verdict = one(run(PLAN, traffic(PLAN, before(25))), stop(20.0, 30.0))
     assert verdict.status is Status.PASSED
-    assert verdict.expected == "all datagrams arrive, until delivery stops between 20.0 s and 30.0 s"
+    assert verdict.expected == "all datagrams arrive until delivery stops between 20.0 s and 30.0 s"
     assert verdict.got == "12 pairs stopped between 24.0 s and 25.0 s"
 
 
@@ -58,31 +58,31 @@ def test_what_nobody_can_order_widens_the_bracket():
 def test_nobody_stops():
     verdict = one(run(PLAN, traffic(PLAN)), stop(20.0, 30.0))
     assert verdict.status is Status.FAILED
-    assert verdict.got == "12 of 12 pairs wrong: 12 still arriving at the end"
+    assert verdict.got == "12 of 12 pairs failed: 12 never stopped"
     assert verdict.first_wrong.at_s == 31.0
 
 
 def test_a_stop_too_late_and_too_early():
     late = one(run(PLAN, traffic(PLAN, before(40))), stop(20.0, 30.0))
     assert late.status is Status.FAILED
-    assert late.got == "12 of 12 pairs wrong: 12 stopped late (first 39.0 s)"
+    assert late.got == "12 of 12 pairs failed: 12 stopped late (the first pair at 39.0 s)"
     assert late.first_wrong.at_s == 31.0
     early = one(run(PLAN, traffic(PLAN, before(10))), stop(20.0, 30.0))
     assert early.status is Status.FAILED
-    assert early.got == "12 of 12 pairs wrong: 12 stopped early (first 10.0 s)"
+    assert early.got == "12 of 12 pairs failed: 12 stopped early (the first pair at 10.0 s)"
     assert early.first_wrong.at_s == 10.0
 
 
 def test_delivery_that_never_was_did_not_stop():
     verdict = one(run(PLAN, traffic(PLAN, nothing)), stop(0.0, 30.0))
     assert verdict.status is Status.FAILED
-    assert verdict.got == "12 of 12 pairs wrong: 12 never arrived"
+    assert verdict.got == "12 of 12 pairs failed: 12 received nothing"
 
 
 def test_delivery_that_comes_back_did_not_stop():
     verdict = one(run(PLAN, traffic(PLAN, lambda s, r, n: n < 25 or n == 50)), stop(20.0, 30.0))
     assert verdict.status is Status.FAILED
-    assert verdict.got == "12 of 12 pairs wrong: 12 interrupted before the stop"
+    assert verdict.got == "12 of 12 pairs failed: 12 lost datagrams before stopping"
     assert verdict.first_wrong.at_s == 25.0
 
 
@@ -92,7 +92,7 @@ def test_every_pair_has_to_stop():
 
     verdict = one(run(PLAN, traffic(PLAN, fate)), stop(20.0, 30.0))
     assert verdict.got == (
-        "1 of 12 pairs wrong: 1 still arriving at the end; 11 pairs stopped between 24.0 s and 25.0 s"
+        "1 of 12 pairs failed: 1 never stopped; 11 pairs stopped between 24.0 s and 25.0 s"
     )
     assert verdict.matrix.wrong == (("n2", "n3"),)
 
@@ -107,19 +107,19 @@ def broken(start, end):
 def test_healed_in_time():
     verdict = one(run(PLAN, traffic(PLAN, broken(15, 25))), heal(20.0, 30.0))
     assert verdict.status is Status.PASSED
-    assert verdict.got == "12 pairs received all datagrams; 12 healed, the last at 25.0 s"
+    assert verdict.got == "12 pairs received all datagrams; 12 recovered from an outage, the last at 25.0 s"
 
 
 def test_nothing_had_to_heal():
     verdict = one(run(PLAN, traffic(PLAN)), heal(20.0, 30.0))
     assert verdict.status is Status.PASSED
-    assert verdict.got == "12 pairs received all datagrams, even from 20.0 s on: nothing had to heal"
+    assert verdict.got == "12 pairs received all datagrams from 20.0 s onwards, so no recovery was needed"
 
 
 def test_healed_late():
     verdict = one(run(PLAN, traffic(PLAN, broken(15, 33))), heal(20.0, 30.0))
     assert verdict.status is Status.FAILED
-    assert verdict.got == "12 of 12 pairs wrong: 12 healed late, the last at 33.0 s"
+    assert verdict.got == "12 of 12 pairs failed: 12 recovered late (the last at 33.0 s)"
     assert verdict.first_wrong.at_s == 30.0
 
 
@@ -133,20 +133,20 @@ def test_not_healed_at_all():
         return n < 15 or receiver == "n1"
 
     verdict = one(run(PLAN, traffic(PLAN, fate)), heal(20.0, 30.0))
-    assert verdict.got == "9 of 12 pairs wrong: 9 did not heal"
+    assert verdict.got == "9 of 12 pairs failed: 9 did not recover"
 
 
 def test_a_heal_that_breaks_again():
     verdict = one(run(PLAN, traffic(PLAN, lambda s, r, n: n >= 25 and n != 45)), heal(20.0, 30.0))
     assert verdict.status is Status.FAILED
-    assert verdict.got == "12 of 12 pairs wrong: 12 healed late, the last at 46.0 s"
+    assert verdict.got == "12 of 12 pairs failed: 12 recovered late (the last at 46.0 s)"
     assert verdict.first_wrong.at_s == 45.0
 
 
 def test_nothing_is_due_any_more():
     verdict = one(run(PLAN, traffic(PLAN, since(20))), heal(20.0, 59.5))
     assert verdict.status is Status.INCONCLUSIVE
-    assert verdict.got == "no datagram was due from 59.5 s to 60.0 s, so there is nothing to judge"
+    assert verdict.got == "no datagrams were scheduled from 59.5 s to 60.0 s, so there is nothing to evaluate"
 
 
 @pytest.mark.parametrize("expectation", [stop(20.0, 30.0), heal(20.0, 30.0)])
@@ -158,7 +158,7 @@ def test_without_datagrams_there_is_no_verdict(expectation):
     ]
     verdict = one(run(PLAN, refused), expectation)
     assert verdict.status is Status.FAILED
-    assert verdict.got == "n1 n2 n3 n4 sent nothing: the kernel answered ENETDOWN"
+    assert verdict.got == "n1 n2 n3 n4 sent nothing because the kernel returned an error: ENETDOWN"
 
 
 def test_all_heard_is_neither_a_stop_nor_a_fault_of_healing():

@@ -89,7 +89,7 @@ def inconclusive_report():
         PLAN,
         records,
         (all_until(PLAN, 20.0), none_from(PLAN, 10.0), none_from(PLAN, 2.0, line=20)),
-        impairments="this machine dropped 12 frames (backlog)",
+        impairments="this host dropped 12 frames (backlog)",
         remarks=("run twice: the first run was disturbed",),
     )
 
@@ -144,7 +144,7 @@ def test_nothing_is_said_of_a_speed_that_is_none():
     slow = plan(speed=1.0)
     text = report(slow, run(slow, traffic(slow)), (none_from(slow, 25.0),))
     assert "speed" not in text
-    assert text.endswith(f"again: {REPLAY}")
+    assert text.endswith(f"replay: {REPLAY}")
 
 
 def test_words_of_a_file_cannot_break_the_lines():
@@ -164,7 +164,7 @@ def test_the_evidence_stands_below_the_matrix():
     (first,) = [line for line in lines if "first wrong" in line]
     assert first.startswith("    first wrong datagram: node-number-1 -> node-number-2 at 0.0 s, lost")
     assert lines.index(first) > max(index for index, line in enumerate(lines) if "node-number-8" in line)
-    assert "it did not come, although every hop lets it pass: the records do not say why" in text
+    assert text.count("The cause is unknown: according to the run's records, every hop forwards") == 1
 
 
 def test_json_says_the_same():
@@ -184,7 +184,7 @@ def test_json_says_the_same():
         "cable",
         "receiver",
     ]
-    assert one["explanation"]["lines"][0].startswith("n1 -> n2  239.192.0.1 at 25.0 s: came")
+    assert one["explanation"]["lines"][0].startswith("n1 -> n2  239.192.0.1 at 25.0 s: delivered")
     assert one["matrix"]["rows"] == [" ##.", "# .#", "#. #", ".## "]
     assert one["matrix"]["wrong"][0] == ["n1", "n2"]
     passed = as_json(PLAN, judge(PLAN, run(PLAN, traffic(PLAN, everything)), (all_until(PLAN, 20.0),)))

@@ -1,0 +1,55 @@
+"""The conclusion of a failed verdict holds for all the pairs that it describes."""
+
+import pytest
+from factory import before, everything, nothing, plan, run, subject, traffic, where
+from multicast_harness.analysis.observations.model import Impaired
+from multicast_harness.analysis.verdicts import phrases
+from multicast_harness.analysis.verdicts.judge import Status, judge
+from multicast_harness.plan.types.model import ExpectDelivery
+
+PLAN = plan(3)
+RING = 'Multicast traffic of stream "ring"'
+
+
+def verdict_of(fate, *records, loss=0.0):
+    expectation = ExpectDelivery(where=where(), subject=subject(PLAN), loss_at_least=loss, loss_at_most=loss)
+    (verdict,) = judge(PLAN, run(PLAN, records, traffic(PLAN, fate)), (expectation,))
+    return verdict
+
+
+@pytest.mark.parametrize(
+    ("fate", "conclusion"),
+    [
+        (before(20), "stops reaching n1, n2 and n3 after 20 s."),
+        (nothing, "does not reach n1, n2 and n3 from 0.0 s to 59.0 s."),
+        (lambda s, r, n: r != "n2" or not 10 <= n < 20, "does not reach n2 from 10.0 s to 19.0 s."),
+        (lambda s, r, n: (s, r, n) != ("n1", "n2", 7), "from n1 does not reach n2 at 7.0 s."),
+        (lambda s, r, n: r != "n2" or n not in {5, 9}, "to n2 suffers packet loss from 5.0 s to 9.0 s."),
+        (lambda s, r, n: r != "n2" or n < 20 or (s == "n1" and n > 30), "to n2 is interrupted after 20 s."),
+        (
+            lambda s, r, n: "n3" not in {s, r} or n < 20,
+            "from some senders stops reaching n1, n2 and n3 after 20 s.",
+        ),
+    ],
+)
+def test_the_pattern_of_losses(fate, conclusion):
+    assert verdict_of(fate).conclusion == f"{RING} {conclusion}"
+
+
+def test_unexpected_deliveries():
+    conclusion = verdict_of(everything, loss=1.0).conclusion
+    assert conclusion == 'More multicast traffic of stream "ring" reaches n1, n2 and n3 than expected.'
+
+
+def test_only_a_failure_has_a_conclusion():
+    assert not verdict_of(everything).conclusion
+    doubtful = verdict_of(before(20), Impaired(at_s=11.0, what="backlog", count=12))
+    assert (doubtful.status, doubtful.conclusion) == (Status.INCONCLUSIVE, "")
+
+
+@pytest.mark.parametrize(
+    ("duration_s", "text"),
+    [(0.5, "0.5 s"), (119.0, "119 s"), (120.0, "about 2 minutes"), (326.5, "about 5.5 minutes")],
+)
+def test_elapsed(duration_s, text):
+    assert phrases.elapsed(duration_s) == text
