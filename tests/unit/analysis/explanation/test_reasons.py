@@ -287,7 +287,7 @@ def test_reports_that_the_hosts_cable_loses():
     impaired = replace(asking(), impaired=(lossy("n2", "eth0", Impairment(kind=FrameKind.IGMP, loss=0.5)),))
     assert reasons(impaired, [*GONE, *ASKED]) == (
         FORGOT,
-        ("the reports from n2 can be lost because the link n2 - sw1:p2 is impaired (loss 50%; of IGMP)"),
+        ("the reports from n2 can be lost because the link n2 - sw1:p2 is impaired (loss 50% for IGMP)"),
     )
 
 

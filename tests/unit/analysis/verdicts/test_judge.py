@@ -261,7 +261,7 @@ def test_words_of_changes():
     report = cause_of("report from 10.77.0.3")
     chosen = replace(MEMBER, at_s=28.0, port="p3", filter="exclude 10.77.0.1", cause=report)
     assert words.change(chosen) == (
-        f"28.0 s sw1: p3 became a member of {GROUP} (exclude 10.77.0.1) (report from 10.77.0.3)"
+        f"28.0 s sw1: p3 became a member port for {GROUP} (exclude 10.77.0.1) (report from 10.77.0.3)"
     )
 
 
