@@ -43,8 +43,11 @@ class _Pair:
         self._tolerance = tolerance_of(plan, self._left, self._right)
         self._ways = PathsOfRuns(self._left, self._right)
         self._tables = read(left), read(right)
-        changes = (*self._changes(), *(one.at_s for one in (*left, *right) if isinstance(one, Membership)))
-        moments = (*(at_s for at_s in changes if at_s > 0), *self._graces())
+        changes = (
+            *self._changes(),
+            *(record.at_s for record in (*left, *right) if isinstance(record, Membership)),
+        )
+        moments = (*(at_s for at_s in changes if at_s > 0), *self._initial_flood_times())
         self._limits = Limits(self._tolerance.seconds, moments)
 
     def comparison(self) -> Comparison:
@@ -52,9 +55,9 @@ class _Pair:
         chances = chances_of(self._plan)
         sides = Sides(self._plan, chances)
         found = table_differences(self._plan, *self._tables, self._limits, self._until_s)
-        by_chance = [one for one in found if sides.is_chance(one.line.device, one.line.port)]
-        chosen = [one for one in found if one not in by_chance]
-        loose = frozenset(one.line.device for one in by_chance)
+        by_chance = [table for table in found if sides.is_chance(table.line.device, table.line.port)]
+        chosen = [table for table in found if table not in by_chance]
+        loose = frozenset(table.line.device for table in by_chance)
         deliveries = Deliveries(
             self._plan,
             self._left,
@@ -65,13 +68,13 @@ class _Pair:
             loose=loose,
             until_s=self._until_s,
         )
-        differences = [_of_table(one) for one in chosen]
+        differences = [_of_table(table) for table in chosen]
         differences += [*self._of_sending(), *deliveries.differences(), *self._of_reports()]
         differences += self._of_verdicts(loose)
         doubts = [*self._unfinished()]
         certain: list[Difference] = []
         for difference in differences:
-            if why := self._machine(difference):
+            if why := self._host_drops(difference):
                 doubts.append(f"{difference.hop} at {phrases.moment(difference.at_s)}: {why}")
             else:
                 certain.append(difference)
@@ -103,9 +106,11 @@ class _Pair:
         for history in (self._left, self._right):
             yield from (step.at_s for step in history.steps)
 
-    def _graces(self) -> Iterator[float]:
+    def _initial_flood_times(self) -> Iterator[float]:
         """Yield time 0 if a native switch knew a querier then, since it may still be flooding silently."""
-        genuine = {one.name for one in self._plan.switches if one.data_plane is not DataPlane.EMULATED}
+        genuine = {
+            switch.name for switch in self._plan.switches if switch.data_plane is not DataPlane.EMULATED
+        }
         for tables in self._tables:
             for line, series in tables.items():
                 if line.table == "querier" and line.device in genuine and series.at(0.0).state:
@@ -130,17 +135,19 @@ class _Pair:
         return report_differences(self._plan, self._left, self._right, seconds, self._until_s)
 
     def _verdicts(self) -> Iterator[tuple[Verdict, Verdict]]:
-        ours, theirs = (judge_history(one, self._plan.expectations) for one in (self._left, self._right))
+        ours, theirs = (
+            judge_history(history, self._plan.expectations) for history in (self._left, self._right)
+        )
         yield from (
-            (one, other)
-            for one, other in zip(ours, theirs, strict=True)
-            if one.status is not other.status and last_moment_s(one.expectation) <= self._until_s
+            (verdict, other)
+            for verdict, other in zip(ours, theirs, strict=True)
+            if verdict.status is not other.status and last_moment_s(verdict.expectation) <= self._until_s
         )
 
     def _of_verdicts(self, loose: frozenset[str]) -> Iterator[Difference]:
         for ours, theirs in self._verdicts():
             expectation = ours.expectation
-            if Status.INCONCLUSIVE in {ours.status, theirs.status} or self._is_loose(ours, loose):
+            if Status.INCONCLUSIVE in {ours.status, theirs.status} or self._is_random(ours, loose):
                 continue
             failed = ours if ours.status is Status.FAILED else theirs
             wrong = failed.first_wrong
@@ -159,13 +166,13 @@ class _Pair:
                 hosts=() if wrong is None else (wrong.sender, wrong.receiver),
             )
 
-    def _is_loose(self, verdict: Verdict, loose: frozenset[str]) -> bool:
+    def _is_random(self, verdict: Verdict, loose: frozenset[str]) -> bool:
         expectation = verdict.expectation
         return isinstance(expectation, ExpectTables) and expectation.switch in loose
 
     def _undecided(self, loose: frozenset[str]) -> Iterator[str]:
         for ours, theirs in self._verdicts():
-            if Status.INCONCLUSIVE in {ours.status, theirs.status} and not self._is_loose(ours, loose):
+            if Status.INCONCLUSIVE in {ours.status, theirs.status} and not self._is_random(ours, loose):
                 why = ours if ours.status is Status.INCONCLUSIVE else theirs
                 line = why.expectation.where.line
                 yield f"the expectation on line {line} is inconclusive in one run: {why.machine or why.got}"
@@ -178,47 +185,48 @@ class _Pair:
                     f"{phrases.moment(self._until_s)}"
                 )
 
-    def _machine(self, difference: Difference) -> str:
+    def _host_drops(self, difference: Difference) -> str:
         """Describe drops on the test host that could have caused the difference. Empty if there are none."""
         receivers = frozenset(difference.hosts[1:]) if len(difference.hosts) > 1 else None
         if difference.subject is DifferenceKind.VERDICT:
             receivers = None
-        found = (losses(one, difference.until_s, receivers) for one in (self._left, self._right))
+        found = (losses(history, difference.until_s, receivers) for history in (self._left, self._right))
         return next((text for text in found if text), "")
 
     def _ordered(self, differences: list[Difference]) -> tuple[Difference, ...]:
         """Sort the differences by time, but start with the one that explains the first diverging datagram."""
         order = list(DifferenceKind)
-        differences.sort(key=lambda one: (one.at_s, order.index(one.subject)))
-        datagram = next((one for one in differences if len(one.hosts) == 2), None)
+        differences.sort(key=lambda difference: (difference.at_s, order.index(difference.subject)))
+        datagram = next((difference for difference in differences if len(difference.hosts) == 2), None)
         if datagram is None:
             return tuple(differences)
         sender, host = datagram.hosts
         hops = [end.device for end in self._ways.ends(sender, host, datagram.at_s)]
         period_s = max((stream.period_s for stream in self._plan.streams), default=0.0)
         causes = [
-            one
-            for one in differences
-            if one.subject is DifferenceKind.TABLE
-            and one.hop in hops
-            and one.at_s <= datagram.at_s + period_s
+            difference
+            for difference in differences
+            if difference.subject is DifferenceKind.TABLE
+            and difference.hop in hops
+            and difference.at_s <= datagram.at_s + period_s
         ]
         if causes:
             together_s = causes[0].at_s + self._left.guard_s + self._right.guard_s
             first = min(
-                (one for one in causes if one.at_s <= together_s), key=lambda one: hops.index(one.hop)
+                (cause for cause in causes if cause.at_s <= together_s),
+                key=lambda cause: hops.index(cause.hop),
             )
             differences.remove(first)
             differences.insert(0, first)
         return tuple(differences)
 
 
-def _of_table(one: TableDifference) -> Difference:
+def _of_table(table: TableDifference) -> Difference:
     return Difference(
         subject=DifferenceKind.TABLE,
-        at_s=one.span.from_s,
-        until_s=one.span.until_s,
-        hop=one.line.device,
-        left=one.left,
-        right=one.right,
+        at_s=table.span.from_s,
+        until_s=table.span.until_s,
+        hop=table.line.device,
+        left=table.left,
+        right=table.right,
     )

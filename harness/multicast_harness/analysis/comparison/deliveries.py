@@ -19,7 +19,7 @@ from multicast_harness.plan.types.model import Plan, PlanStream
 
 
 @dataclass(slots=True, kw_only=True)
-class _Share:
+class _LossTotals:
     """A host's losses of one stream in both runs, summed over the senders subject to random loss."""
 
     stream: PlanStream
@@ -60,25 +60,25 @@ class Deliveries:
         self._loose = loose
         self._until_s = until_s
         self._left_out: dict[tuple[str, str], None] = {}
-        self._shares: dict[tuple[int, str, bool], _Share] = {}
+        self._shares: dict[tuple[int, str, bool], _LossTotals] = {}
 
     def differences(self) -> Iterator[Difference]:
         """Yield the delivery differences. Those based on loss ratios come last."""
-        for one in unequal_rows(self._plan, self._left, self._right, self._until_s):
-            spans = one.spans(once=False)
+        for rows in unequal_rows(self._plan, self._left, self._right, self._until_s):
+            spans = rows.spans(once=False)
             if not spans:
                 continue
-            ends = self._paths.ends(one.sender, one.host, spans[0].from_s)
+            ends = self._paths.ends(rows.sender, rows.host, spans[0].from_s)
             if any(end.device in self._loose for end in ends):
-                self._left_out[one.stream.name, one.host] = None
-            elif self._chances.loses(one.stream, ends):
-                key = (one.stream.number, one.host, one.by_socket)
-                share = _Share(stream=one.stream, host=one.host, by_socket=one.by_socket)
-                self._shares.setdefault(key, share).add(one)
-            elif span := self._limits.first(one.spans(once=self._chances.doubles(ends))):
-                yield self._difference(one, span)
+                self._left_out[rows.stream.name, rows.host] = None
+            elif self._chances.loses(rows.stream, ends):
+                key = (rows.stream.number, rows.host, rows.by_socket)
+                share = _LossTotals(stream=rows.stream, host=rows.host, by_socket=rows.by_socket)
+                self._shares.setdefault(key, share).add(rows)
+            elif span := self._limits.first(rows.spans(once=self._chances.doubles(ends))):
+                yield self._difference(rows, span)
         for share in self._shares.values():
-            yield from self._unlike(share)
+            yield from self._loss_difference(share)
 
     def notes(self) -> tuple[str, ...]:
         """Describe the deliveries that were not compared datagram by datagram."""
@@ -88,51 +88,53 @@ class Deliveries:
             for name, host in self._left_out
         ]
         found += [
-            f"datagrams of {one.stream.name} {'delivered' if one.by_socket else 'flooded'} to {one.host} "
-            f"were compared by loss ratio ({phrases.share(one.left / one.total)} and "
-            f"{phrases.share(one.right / one.total)} lost)"
-            for one in self._shares.values()
-            if one.total
+            f"datagrams of {share.stream.name} {'delivered' if share.by_socket else 'flooded'} "
+            f"to {share.host} were compared by loss ratio "
+            f"({phrases.share(share.left / share.total)} and {phrases.share(share.right / share.total)} lost)"
+            for share in self._shares.values()
+            if share.total
         ]
         return tuple(found)
 
-    def _difference(self, one: UnequalRows, span: Span) -> Difference:
-        sent = intersect(near(one.stream, span.from_s, span.until_s), one.sent)
+    def _difference(self, rows: UnequalRows, span: Span) -> Difference:
+        sent = intersect(near(rows.stream, span.from_s, span.until_s), rows.sent)
         return Difference(
             subject=DifferenceKind.DELIVERY,
             at_s=span.from_s,
             until_s=span.until_s,
-            hop=self._paths.where_lost(one, sent[0][0]),
-            left=_got(one, one.left, sent, until_s=span.until_s),
-            right=_got(one, one.right, sent),
-            hosts=(one.sender, one.host),
+            hop=self._paths.where_lost(rows, sent[0][0]),
+            left=_describe_deliveries(rows, rows.left, sent, until_s=span.until_s),
+            right=_describe_deliveries(rows, rows.right, sent),
+            hosts=(rows.sender, rows.host),
         )
 
-    def _unlike(self, one: _Share) -> Iterator[Difference]:
-        slack = self._limits.tolerance_s / one.stream.period_s if self._limits.anything_changes else 0.0
-        allowed = bound(one.total, one.left + one.right, slack * len(one.senders)) if one.total else 0.0
-        if abs(one.left - one.right) <= allowed:
+    def _loss_difference(self, share: _LossTotals) -> Iterator[Difference]:
+        slack = self._limits.tolerance_s / share.stream.period_s if self._limits.anything_changes else 0.0
+        allowed = (
+            bound(share.total, share.left + share.right, slack * len(share.senders)) if share.total else 0.0
+        )
+        if abs(share.left - share.right) <= allowed:
             return
         yield Difference(
             subject=DifferenceKind.SHARE,
-            at_s=one.stream.start_s,
+            at_s=share.stream.start_s,
             until_s=self._until_s,
-            hop=one.host,
-            left=f"loses {one.left} of {phrases.count(one.total, 'datagram')} of {one.stream.name}",
-            right=f"loses {one.right}; random loss can explain a difference of up to {allowed:.0f}",
-            hosts=(one.senders[0], one.host),
+            hop=share.host,
+            left=f"loses {share.left} of {phrases.count(share.total, 'datagram')} of {share.stream.name}",
+            right=f"loses {share.right}; random loss can explain a difference of up to {allowed:.0f}",
+            hosts=(share.senders[0], share.host),
         )
 
 
-def _got(
-    one: UnequalRows, row: bytes, sent: tuple[tuple[int, int], ...], until_s: float | None = None
+def _describe_deliveries(
+    rows: UnequalRows, row: bytes, sent: tuple[tuple[int, int], ...], until_s: float | None = None
 ) -> str:
     """Describe how many of the datagrams a host got in one run. ``until_s`` selects the long form."""
     total, missing = size(sent), sum(row.count(0, first, end) for first, end in sent)
     twice = total - missing - sum(row.count(1, first, end) for first, end in sent)
-    verb = "delivers" if one.by_socket else "floods"
+    verb = "delivers" if rows.by_socket else "floods"
     doubled = f", {twice} of them more than once" if twice else ""
     if until_s is None:
         return f"{verb} {total - missing or 'none'}{doubled}"
-    what = f"{phrases.count(total, 'datagram')} of {one.stream.name} from {one.sender} to {one.host}"
-    return f"{verb} {total - missing or 'none'} of {what}{doubled} until {phrases.moment(until_s)}"
+    datagrams = f"{phrases.count(total, 'datagram')} of {rows.stream.name} from {rows.sender} to {rows.host}"
+    return f"{verb} {total - missing or 'none'} of {datagrams}{doubled} until {phrases.moment(until_s)}"

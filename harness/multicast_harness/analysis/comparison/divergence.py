@@ -34,12 +34,12 @@ class PathsOfRuns:
             return f"the link from {ends[last].device}:{ends[last].port} to {one.host}"
         return f"between {ends[last].device} and {one.host}"
 
-    def _passed(self, one: UnequalRows, number: int, switch: str) -> bool:
-        flows = [history.flow(one.stream.number, one.sender) for history in self._histories]
+    def _passed(self, unequal: UnequalRows, number: int, switch: str) -> bool:
+        flows = [history.flow(unequal.stream.number, unequal.sender) for history in self._histories]
         neighbours = (
             host.name
             for host in self._plan.hosts
-            if host.switch == switch and host.name not in {one.sender, one.host}
+            if host.switch == switch and host.name not in {unequal.sender, unequal.host}
         )
         return any(
             all(

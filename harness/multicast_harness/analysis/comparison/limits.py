@@ -12,7 +12,7 @@ from collections.abc import Sequence
 
 from multicast_harness.analysis.comparison.series import Span
 
-_AGAIN_AND_AGAIN = 4
+_MIN_RECURRENCES = 4
 """This many differences are significant if at most one tolerance apart and spanning over three tolerances."""
 _SAME_S = 1e-6
 
@@ -34,7 +34,7 @@ class Limits:
         for index, span in enumerate(spans):
             if span.length_s > self.tolerance_s + _SAME_S or not self._has_change_near(span):
                 return span
-            if again := self._again(spans, index):
+            if again := self._recurring_span(spans, index):
                 return again
         return None
 
@@ -42,10 +42,10 @@ class Limits:
         index = bisect_left(self._changes_s, span.from_s - self.tolerance_s)
         return index < len(self._changes_s) and self._changes_s[index] <= span.until_s + self.tolerance_s
 
-    def _again(self, spans: Sequence[Span], index: int) -> Span | None:
+    def _recurring_span(self, spans: Sequence[Span], index: int) -> Span | None:
         last = index
         while last + 1 < len(spans) and spans[last + 1].from_s - spans[last].until_s <= self.tolerance_s:
             last += 1
         whole = Span(from_s=spans[index].from_s, until_s=spans[last].until_s)
-        often = last - index + 1 >= _AGAIN_AND_AGAIN
+        often = last - index + 1 >= _MIN_RECURRENCES
         return whole if often and whole.length_s > 3 * self.tolerance_s else None

@@ -39,8 +39,11 @@ class Chances:
         """Return whether a stream's datagrams are subject to random loss at any of these egress ends."""
         way = frozenset(ends)
         return any(
-            one.end in way and any(_is_lossy(each) and _concerns(each, stream) for each in one.impairments)
-            for one in self.lossy
+            impaired.end in way
+            and any(
+                _is_lossy(impairment) and _concerns(impairment, stream) for impairment in impaired.impairments
+            )
+            for impaired in self.lossy
         )
 
     def doubles(self, ends: Iterable[End]) -> bool:
@@ -50,12 +53,22 @@ class Chances:
 
 def chances_of(plan: Plan) -> Chances:
     """Collect the plan's random impairments, both initial and added by the timeline."""
-    ends = (*plan.impaired, *(one for action in plan.actions for one in action.impaired))
-    lossy = (one for one in ends if any(_is_lossy(each) for each in one.impairments))
+    ends = (*plan.impaired, *(impaired for action in plan.actions for impaired in action.impaired))
+    lossy = (
+        impaired for impaired in ends if any(_is_lossy(impairment) for impairment in impaired.impairments)
+    )
     return Chances(
         lossy=(*lossy, *_towards_storm_control(plan)),
-        doubling=frozenset(one.end for one in ends if any(each.duplicate for each in one.impairments)),
-        control=frozenset(one.end for one in ends if any(_hits_control(each) for each in one.impairments)),
+        doubling=frozenset(
+            impaired.end
+            for impaired in ends
+            if any(impairment.duplicate for impairment in impaired.impairments)
+        ),
+        control=frozenset(
+            impaired.end
+            for impaired in ends
+            if any(_hits_control(impairment) for impairment in impaired.impairments)
+        ),
     )
 
 
@@ -64,26 +77,28 @@ def _towards_storm_control(plan: Plan) -> Iterator[ImpairedEnd]:
     some = Impairment(kind=FrameKind.MULTICAST, loss=0.5)
     for switch in plan.switches:
         later = (action.behaviour for action in plan.actions if action.target == switch.name)
-        settings = [one for behaviour in (switch.behaviour, *later) for one in behaviour.values()]
-        limited = {limit.port for one in settings for limit in one.storm_control}
+        settings = [config for behaviour in (switch.behaviour, *later) for config in behaviour.values()]
+        limited = {limit.port for config in settings for limit in config.storm_control}
         for port in switch.ports:
             if port.name in limited:
                 yield ImpairedEnd(end=End(device=port.peer, port=port.peer_port), impairments=(some,))
 
 
-def _is_lossy(one: Impairment) -> bool:
-    return 0 < one.loss < 1 or bool(one.rate_bit_s)
+def _is_lossy(impairment: Impairment) -> bool:
+    return 0 < impairment.loss < 1 or bool(impairment.rate_bit_s)
 
 
-def _hits_control(one: Impairment) -> bool:
-    small = one.larger_than is None or one.larger_than < _LARGEST_CONTROL
-    return _is_lossy(one) and one.kind in _CONTROL and small
+def _hits_control(impairment: Impairment) -> bool:
+    small = impairment.larger_than is None or impairment.larger_than < _LARGEST_CONTROL
+    return _is_lossy(impairment) and impairment.kind in _CONTROL and small
 
 
-def _concerns(one: Impairment, stream: PlanStream) -> bool:
+def _concerns(impairment: Impairment, stream: PlanStream) -> bool:
     to = FrameKind.MULTICAST if stream.cast is Cast.MULTICAST else FrameKind.UNICAST
     size = stream.size + _IP_AND_UDP[stream.group.version]
-    return one.kind in kinds_of(to, stream.ttl) and (one.larger_than is None or size > one.larger_than)
+    return impairment.kind in kinds_of(to, stream.ttl) and (
+        impairment.larger_than is None or size > impairment.larger_than
+    )
 
 
 def bound(total: int, missing: int, slack: float) -> float:
@@ -105,7 +120,7 @@ class Sides:
         self._ports = {
             (switch.name, port.name): port.peer for switch in plan.switches for port in switch.ports
         }
-        self._askers = tuple(_askers(plan))
+        self._queriers = tuple(_queriers(plan))
         self._beyond = tuple(
             (cable, self._joined(cable[1].device, cut=cable))
             for cable in self._cables
@@ -128,7 +143,7 @@ class Sides:
             return True
         if behind is not None and {end.device for end in cable} & self._joined(behind, without=device):
             return True
-        return any((asker in far) != here for asker in self._askers)
+        return any((asker in far) != here for asker in self._queriers)
 
     def _joined(self, device: str, *, cut: Cable | None = None, without: str = "") -> frozenset[str]:
         """Return the devices reachable from ``device`` with link ``cut`` or device ``without`` removed."""
@@ -147,12 +162,12 @@ def _cables(plan: Plan) -> Iterator[Cable]:
         yield End(device=link.a[0], port=link.a[1]), End(device=link.b[0], port=link.b[1])
 
 
-def _askers(plan: Plan) -> Iterator[str]:
+def _queriers(plan: Plan) -> Iterator[str]:
     """Yield every device that has a querier at any time."""
     for switch in plan.switches:
-        if any(one.querier is not None for one in switch.behaviour.values()):
+        if any(config.querier is not None for config in switch.behaviour.values()):
             yield switch.name
     for action in plan.actions:
-        if any(one.querier is not None for one in action.behaviour.values()):
+        if any(config.querier is not None for config in action.behaviour.values()):
             yield action.target
     yield from (host.name for host in plan.querying_hosts)

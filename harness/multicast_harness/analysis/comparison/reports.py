@@ -18,9 +18,9 @@ from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import PlanTool
 
-_AT_THE_EDGES = 2
+_IN_FLIGHT_ALLOWANCE = 2
 """Allowance for replies in flight when a tool started listening and when it exited."""
-_BY_CHANCE = 0.1
+_RANDOM_LOSS_ALLOWANCE = 0.1
 """The fraction by which losses may differ if a link loses frames randomly."""
 
 
@@ -35,10 +35,10 @@ def report_differences(
                 continue
             pairs = list(_of_host(tool, host, left, right))
             allowed = _allowed(plan, tool, tolerance_s)
-            found = [one for one in pairs if one.differs > allowed]
-            yield from (one.difference(until_s) for one in found)
+            found = [pair for pair in pairs if pair.differs > allowed]
+            yield from (pair.difference(until_s) for pair in found)
             statuses = [end.status for end in ends if end is not None]
-            if len(set(statuses)) > 1 and not any(one.differs for one in pairs):
+            if len(set(statuses)) > 1 and not any(pair.differs for pair in pairs):
                 yield _of_status(tool, host, statuses, until_s)
 
 
@@ -85,7 +85,7 @@ class _Side:
 
 def _of_host(tool: PlanTool, host: str, left: History, right: History) -> Iterator[_Pair]:
     for peer in tool.peers_of(host):
-        for cast in (one.value for one in tool.casts):
+        for cast in (kind.value for kind in tool.casts):
             ours, theirs = (
                 _Side(
                     run.tools.heard(tool.number, host, cast).get(peer, PeerAnswers()),
@@ -105,18 +105,24 @@ def _of_status(tool: PlanTool, host: str, statuses: list[int], until_s: float) -
 
 def _allowed(plan: Plan, tool: PlanTool, tolerance_s: float) -> float:
     """Return how many more replies one run may lose than the other."""
-    asked = (min(tool.stop_s, tool.asks_until_s) - tool.start_s) / tool.period_s
+    requests = (min(tool.stop_s, tool.asks_until_s) - tool.start_s) / tool.period_s
     ends = (*plan.impaired, *(end for action in plan.actions for end in action.impaired))
-    by_chance = any(0 < one.loss < 1 or one.holds_frames for end in ends for one in end.impairments)
-    chance = _BY_CHANCE * asked if by_chance else 0.0
-    lasts_s = asked * tool.period_s
+    by_chance = any(
+        0 < impairment.loss < 1 or impairment.holds_frames for end in ends for impairment in end.impairments
+    )
+    chance = _RANDOM_LOSS_ALLOWANCE * requests if by_chance else 0.0
+    lasts_s = requests * tool.period_s
     settles_s = SETTLES_IN_REAL_S * plan.speed
     may_change = bool(plan.actions) or lasts_s + tolerance_s >= _memberships_last_s(plan)
-    return _AT_THE_EDGES + chance + (tolerance_s if may_change else settles_s) / tool.period_s
+    return _IN_FLIGHT_ALLOWANCE + chance + (tolerance_s if may_change else settles_s) / tool.period_s
 
 
 def _memberships_last_s(plan: Plan) -> float:
     """Return the shortest membership timeout of any switch, or infinity if memberships never expire."""
-    behaviours = [one for switch in plan.switches for one in switch.behaviour.values()]
-    times = (one.membership_interval_s for one in behaviours if one.snooping and one.membership_interval_s)
+    behaviours = [config for switch in plan.switches for config in switch.behaviour.values()]
+    times = (
+        config.membership_interval_s
+        for config in behaviours
+        if config.snooping and config.membership_interval_s
+    )
     return min(times, default=float("inf"))

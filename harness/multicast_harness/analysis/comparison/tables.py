@@ -61,7 +61,13 @@ def table_differences(
                     right=_has(line, theirs, span.from_s, until_s),
                 )
             )
-    found.sort(key=lambda one: (one.span.from_s, order.get(one.line.device, len(order)), one.line))
+    found.sort(
+        key=lambda difference: (
+            difference.span.from_s,
+            order.get(difference.line.device, len(order)),
+            difference.line,
+        )
+    )
     return tuple(found)
 
 

@@ -22,7 +22,7 @@ from multicast_harness.scenario.profiles import DataPlane
 
 UNSOLICITED_V2_S = 10.0
 """The Unsolicited Report Interval if a host or querier uses an older version (RFC 2236 section 8.10)."""
-_WHEEL = 1 / 8
+_TIMER_WHEEL_SLACK = 1 / 8
 """Linux rounds a timer up by at most an eighth of its time (kernel/time/timer.c, docs/kernel-quirks.md)."""
 _NOTABLE_S = 1e-3
 SETTLES_IN_REAL_S = 0.03
@@ -46,8 +46,14 @@ def tolerance_of(plan: Plan, left: History, right: History) -> Tolerance:
         (TICK_REAL_S * plan.speed, "kernel timers expire only on clock ticks"),
         (left.guard_s + right.guard_s, "frames take time to cross a lab"),
         (_late_s(plan, left) + _late_s(plan, right), "this host had scheduling delays"),
-        (_clockwork_s(plan), "Open vSwitch timers have a resolution of one second and its tables are polled"),
-        (_coarse_s(plan), "Linux bridge timers can expire late by up to an eighth of their interval"),
+        (
+            _open_vswitch_lateness_s(plan),
+            "Open vSwitch timers have a resolution of one second and its tables are polled",
+        ),
+        (
+            _bridge_lateness_s(plan),
+            "Linux bridge timers can expire late by up to an eighth of their interval",
+        ),
         (_jitter_s(plan), "link delays have jitter"),
     )
     return Tolerance(parts=tuple((round(seconds, 3), why) for seconds, why in parts if seconds >= _NOTABLE_S))
@@ -59,16 +65,16 @@ def longest_answer_s(plan: Plan) -> float:
     old = [querier.version < querier.dialect.records_version for querier in queriers]
     for host in plan.nodes:
         old += [version < dialect.records_version for dialect, version in host.forced_version.items()]
-        old += [one.newest_version < dialect.records_version for dialect, one in host.emulated.items()]
+        old += [config.newest_version < dialect.records_version for dialect, config in host.emulated.items()]
     forged = (action.forgery.message for action in plan.actions if action.forgery is not None)
-    asked = [querier.max_response_s for querier in queriers]
-    asked += [message.max_response_s for message in forged if isinstance(message, Query)]
-    return max((UNSOLICITED_V2_S if any(old) else UNSOLICITED_V3_S, *asked))
+    response_times = [querier.max_response_s for querier in queriers]
+    response_times += [message.max_response_s for message in forged if isinstance(message, Query)]
+    return max((UNSOLICITED_V2_S if any(old) else UNSOLICITED_V3_S, *response_times))
 
 
 def _later_queriers(plan: Plan) -> Iterator[QuerierConfig]:
-    behaviours = (one for action in plan.actions for one in action.behaviour.values())
-    yield from (found for one in behaviours if (found := one.standing_querier()))
+    behaviours = (config for action in plan.actions for config in action.behaviour.values())
+    yield from (found for config in behaviours if (found := config.standing_querier()))
     yield from (querier.config for host in plan.hosts for querier in host.querier.values())
 
 
@@ -77,19 +83,23 @@ def _late_s(plan: Plan, history: History) -> float:
     return max((lateness_s(history, plan.duration_s), *steps))
 
 
-def _coarse_s(plan: Plan) -> float:
+def _bridge_lateness_s(plan: Plan) -> float:
     """Return the maximum lateness of a native Linux bridge's member, router port and querier timers."""
     longest_s = 0.0
     for switch in plan.switches:
         if switch.data_plane is not DataPlane.LINUX_BRIDGE:
             continue
-        for one in switch.behaviour.values():
-            times = (one.membership_interval_s, one.router_port_interval_s, one.other_querier_interval_s)
+        for config in switch.behaviour.values():
+            times = (
+                config.membership_interval_s,
+                config.router_port_interval_s,
+                config.other_querier_interval_s,
+            )
             longest_s = max(longest_s, *times)
-    return longest_s * _WHEEL
+    return longest_s * _TIMER_WHEEL_SLACK
 
 
-def _clockwork_s(plan: Plan) -> float:
+def _open_vswitch_lateness_s(plan: Plan) -> float:
     """Return how late the expiry of a native Open vSwitch entry can be, given its clock and polling."""
     genuine = any(switch.data_plane is DataPlane.OPENVSWITCH for switch in plan.switches)
     return 1.0 + 2 * TICK_REAL_S * plan.speed if genuine else 0.0
@@ -97,4 +107,4 @@ def _clockwork_s(plan: Plan) -> float:
 
 def _jitter_s(plan: Plan) -> float:
     ends = (*plan.impaired, *(end for action in plan.actions for end in action.impaired))
-    return max((one.jitter_s for end in ends for one in end.impairments), default=0.0)
+    return max((impairment.jitter_s for end in ends for impairment in end.impairments), default=0.0)

@@ -16,7 +16,7 @@ class ClusterLog:
 
     def __init__(self, records: Iterable[ToolRecord]) -> None:
         self._rings: dict[tuple[int, str], list[ClusterFormed]] = {}
-        self.records = tuple(one for one in records if isinstance(one, ClusterFormed | ClusterLost))
+        self.records = tuple(record for record in records if isinstance(record, ClusterFormed | ClusterLost))
         """The records of all nodes, in their original order."""
         for record in self.records:
             if isinstance(record, ClusterFormed):
@@ -28,15 +28,15 @@ class ClusterLog:
         Empty before its first ring.
         """
         rings = self._rings.get((cluster, node), ())
-        index = bisect_right(rings, at_s, key=lambda one: one.at_s)
+        index = bisect_right(rings, at_s, key=lambda ring: ring.at_s)
         return rings[index - 1].members if index else ()
 
     def together_s(self, cluster: int, node: str, other: str) -> float:
         """Return when ``node`` first had ``other`` in its ring, or 0 if it never did."""
         rings = self._rings.get((cluster, node), ())
-        return next((one.at_s for one in rings if other in one.members), 0.0)
+        return next((ring.at_s for ring in rings if other in ring.members), 0.0)
 
     def changes(self, cluster: int, node: str, from_s: float, until_s: float) -> tuple[float, ...]:
         """Return the times in (from_s, until_s] at which a node joined a new ring."""
         rings = self._rings.get((cluster, node), ())
-        return tuple(one.at_s for one in rings if from_s < one.at_s <= until_s)
+        return tuple(ring.at_s for ring in rings if from_s < ring.at_s <= until_s)

@@ -41,8 +41,8 @@ GUARD_REAL_S = 0.001
 """Events this close in real time have no defined order, because frames take this long to cross the lab."""
 REPORTED_EVERY_REAL_S = 0.2
 """The maximum delay before arrivals and losses are reported (twice the lab's reporting interval)."""
-_MOST = 255
-_ONE_MORE = bytes(min(number + 1, _MOST) for number in range(_MOST + 1))
+_MAX_COUNT = 255
+_INCREMENT = bytes(min(number + 1, _MAX_COUNT) for number in range(_MAX_COUNT + 1))
 """A ``bytes.translate`` table that increments every count, saturating at 255."""
 
 
@@ -154,8 +154,8 @@ class History:
                 if row is None:
                     rows[host] = row = bytearray(flow.count)
                 if count > 1:
-                    row[sequence : sequence + count] = row[sequence : sequence + count].translate(_ONE_MORE)
-                elif row[sequence] < _MOST:
+                    row[sequence : sequence + count] = row[sequence : sequence + count].translate(_INCREMENT)
+                elif row[sequence] < _MAX_COUNT:
                     row[sequence] += 1
 
     def _take_sent(self, sent: dict[tuple[int, str], list[Sent]]) -> None:
@@ -164,9 +164,13 @@ class History:
             if flow is None:
                 self.strays += sum(record.count for record in records)
                 continue
-            flow.sent = normal((one.first, one.first + one.count) for one in records if not one.error)
+            flow.sent = normal(
+                (record.first, record.first + record.count) for record in records if not record.error
+            )
             flow.refused = tuple(
-                (one.first, one.first + one.count, one.error) for one in records if one.error
+                (record.first, record.first + record.count, record.error)
+                for record in records
+                if record.error
             )
 
     def _take_tools(self) -> None:
@@ -180,12 +184,12 @@ class History:
         for key, spans in sent.items():
             if (flow := self._flows.get(key)) is not None:
                 flow.sent = normal((first, min(end, flow.count)) for first, end in spans)
-        for (tool, host, cast, peer), heard in self.tools.all_heard():
+        for (tool, host, cast, peer), replies in self.tools.all_heard():
             number = by_unicast(tool) if cast == Cast.UNICAST.value else tool
             flow = self._flows.get((number, peer))
             if flow is not None:
                 row = flow.heard.setdefault(host, bytearray(flow.count))
-                for first, end in heard.answers:
+                for first, end in replies.answers:
                     row[first - 1 : end - 1] = b"\1" * (min(end - 1, flow.count) - (first - 1))
 
     def _near_steps(self, stream: PlanStream) -> Spans:

@@ -83,7 +83,7 @@ class MembershipLog:
 
     def is_refused(self, stream: int, node: str, at_s: float) -> bool:
         """Return whether the kernel rejected the node's most recent join as of ``at_s``."""
-        before = [one for one in self._refused.get((stream, node), ()) if one.at_s <= at_s]
+        before = [record for record in self._refused.get((stream, node), ()) if record.at_s <= at_s]
         return bool(before) and before[-1].error != ""
 
     def spans(self, stream: int, node: str) -> Spans:

@@ -41,8 +41,8 @@ def change(line: TableLine | Mode) -> str:
 
 def what_changed(line: TableLine | Mode) -> str:
     """Format a table change like ``change``, but without the time and the switch name."""
-    what = _line(line) if isinstance(line, TableLine) else _mode(line)
-    return what if sentence(line.cause) in what else f"{what}{in_brackets(line.cause)}"
+    description = _line(line) if isinstance(line, TableLine) else _mode(line)
+    return description if sentence(line.cause) in description else f"{description}{in_brackets(line.cause)}"
 
 
 def _line(line: TableLine) -> str:

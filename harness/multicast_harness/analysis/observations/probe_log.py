@@ -84,8 +84,8 @@ class ToolLog:
         for record in records:
             self._take(record)
         for peers in self._heard.values():
-            for heard in peers.values():
-                heard.close()
+            for replies in peers.values():
+                replies.close()
 
     def _take(self, record: ToolRecord) -> None:
         match record:
@@ -120,8 +120,8 @@ class ToolLog:
     def all_heard(self) -> Iterable[tuple[tuple[int, str, str, str], PeerAnswers]]:
         """Yield all received replies, keyed by tool, host, cast and peer."""
         for (tool, host, cast), peers in self._heard.items():
-            for peer, heard in peers.items():
-                yield (tool, host, cast, peer), heard
+            for peer, replies in peers.items():
+                yield (tool, host, cast, peer), replies
 
     def ended(self, tool: int, host: str) -> ToolEnded | None:
         """Return the exit record of a tool on a host, or None if it has not exited."""

@@ -71,7 +71,7 @@ KINDS: dict[str, type[Record]] = {
 FILE_NAME = "run.jsonl"
 FLUSH_EVERY_S = 0.1
 """A write flushes the buffer if at least this much time has passed since the last flush."""
-_LINES_HELD = 4096
+_MAX_BUFFERED_LINES = 4096
 _BINARY: int = getattr(os, "O_BINARY", 0)
 """Keeps Windows from translating line endings."""
 
@@ -110,7 +110,10 @@ class Recorder:
         for name in form.names:
             line[name] = getattr(record, name)
         self._lines.append(_ENCODE(line))
-        if len(self._lines) >= _LINES_HELD or time.monotonic() - self._flushed_s >= self._flush_every_s:
+        if (
+            len(self._lines) >= _MAX_BUFFERED_LINES
+            or time.monotonic() - self._flushed_s >= self._flush_every_s
+        ):
             self.flush()
 
     def flush(self) -> None:
@@ -217,7 +220,7 @@ class _Form:
 def _exactly(kind: type) -> Convert:
     def convert(value: Any) -> Any:
         if type(value) is not kind:
-            raise TypeError(f"expected {_WORDS[kind]}, got {value!r}")
+            raise TypeError(f"expected {_TYPE_NAMES[kind]}, got {value!r}")
         return value
 
     return convert
@@ -254,9 +257,9 @@ def _cause(value: Any) -> Cause:
     return cause_of(_text(value))
 
 
-_WORDS: dict[type, str] = {str: "a string", int: "an integer", bool: "true or false"}
+_TYPE_NAMES: dict[type, str] = {str: "a string", int: "an integer", bool: "true or false"}
 _CONVERTS: dict[Any, Convert] = {
-    **{kind: _exactly(kind) for kind in _WORDS},
+    **{kind: _exactly(kind) for kind in _TYPE_NAMES},
     float: _number,
     int | None: _or_none(_exactly(int)),
     float | None: _or_none(_number),
@@ -280,7 +283,7 @@ def _form(record: type[Record]) -> _Form:
     hints = typing.get_type_hints(record)
     own = fields(record)
     return _Form(
-        kind=next(kind for kind, one in KINDS.items() if one is record),
+        kind=next(kind for kind, record_type in KINDS.items() if record_type is record),
         make=record,
         names=tuple(field.name for field in own),
         converts={field.name: _CONVERTS[hints[field.name]] for field in own},

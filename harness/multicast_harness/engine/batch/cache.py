@@ -22,8 +22,8 @@ from multicast_harness.engine.batch.questions import Answer
 MOST_BYTES = 200_000_000
 PATIENCE_S = 1.0
 """Results that arrive within this time are not cached, because most commands have finished by then."""
-_SEAL = hashlib.sha256().digest_size
-_LEAST_BYTES = 4096
+_DIGEST_SIZE = hashlib.sha256().digest_size
+_MIN_FILE_BYTES = 4096
 """The disk space that even the smallest file occupies."""
 
 
@@ -47,8 +47,8 @@ class Cache:
             kept = (self.folder / question).read_bytes()
         except OSError:
             return None
-        seal, answer = kept[:_SEAL], kept[_SEAL:]
-        if seal != _seal(answer):
+        seal, answer = kept[:_DIGEST_SIZE], kept[_DIGEST_SIZE:]
+        if seal != _digest(answer):
             return None
         import pickle  # noqa: PLC0415  most commands finish without using the cache
 
@@ -65,25 +65,25 @@ class Cache:
         try:
             if self._room <= 0:
                 self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-                self._room = _make_room(self.folder)
-            write_atomically(self.folder / answer.question, _seal(kept) + kept)
-            self._room -= max(len(kept), _LEAST_BYTES)
+                self._room = _evict(self.folder)
+            write_atomically(self.folder / answer.question, _digest(kept) + kept)
+            self._room -= max(len(kept), _MIN_FILE_BYTES)
             self.has_kept = True
         except OSError as error:
             self.trouble = f"{self.folder}: {error.strerror}"
 
 
-def _seal(answer: bytes) -> bytes:
+def _digest(answer: bytes) -> bytes:
     return hashlib.sha256(identity().encode() + answer).digest()
 
 
-def _make_room(folder: Path) -> int:
+def _evict(folder: Path) -> int:
     """Evict the oldest entries until the cache is at most half full, and return the free bytes."""
     files: list[tuple[float, int, str]] = []
     for entry in os.scandir(folder):
         with suppress(FileNotFoundError):  # another command may have evicted it
             found = entry.stat()
-            files.append((found.st_mtime, max(found.st_size, _LEAST_BYTES), entry.path))
+            files.append((found.st_mtime, max(found.st_size, _MIN_FILE_BYTES), entry.path))
     taken = sum(size for _, size, _ in files)
     for _, size, path in sorted(files):
         if taken <= MOST_BYTES // 2:

@@ -33,14 +33,14 @@ if TYPE_CHECKING:
 _SCHEDULER_WITHIN_S = 5.0
 _WORKERS_WITHIN_S = 10.0
 """How long to wait for the first worker, or for a new one after all have been lost."""
-_LOOKED_AFTER_S = 1.0
-_AHEAD = 4
+_POLL_INTERVAL_S = 1.0
+_QUEUE_DEPTH = 4
 """The number of plans queued per worker thread, so that no thread is idle.
 
 It is kept small because every task on a lost worker is charged with a failure
 (``distributed.scheduler.allowed-failures``).
 """
-_SAME_THERE = (
+_VERSION_HINT = (
     "install the same build of multicast-harness on the workers as on this host, then restart the workers"
 )
 
@@ -71,27 +71,27 @@ class Cluster:
 
         Raises HostError if the cluster fails.
         """
-        asked: dict[Future[Any], int] = {}
+        pending: dict[Future[Any], int] = {}
         done: SimpleQueue[Future[Any]] = SimpleQueue()
 
         def arrived() -> tuple[int, Answer[Any] | HarnessError]:
-            future = self._patiently(done.get)
-            return asked.pop(future), self._result(future)
+            future = self._wait_for_workers(done.get)
+            return pending.pop(future), self._result(future)
 
         try:
-            for number, one in known:
-                if isinstance(one, Plan):
-                    future = self._ask(one, ask)
-                    asked[future] = number
+            for number, item in known:
+                if isinstance(item, Plan):
+                    future = self._ask(item, ask)
+                    pending[future] = number
                     future.add_done_callback(done.put)
                 else:
-                    yield number, one
-                while asked and (not done.empty() or len(asked) >= _AHEAD * self._look()):
+                    yield number, item
+                while pending and (not done.empty() or len(pending) >= _QUEUE_DEPTH * self._count_threads()):
                     yield arrived()
-            while asked:
+            while pending:
                 yield arrived()
         finally:
-            self._client.cancel(list(asked))
+            self._client.cancel(list(pending))
 
     def _ask(self, plan: Plan, ask: Ask[Any]) -> Future[Any]:
         call = pickle.dumps(_Call(_answer, identity(), _portable_pickle((plan, ask))))
@@ -99,26 +99,26 @@ class Cluster:
             warnings.simplefilter("ignore", UserWarning)  # Dask warns about the size of large plans
             return self._client.submit(pickle.loads, call, key=f"mcast-{uuid.uuid4()}")
 
-    def _patiently(self, wait: Callable[..., Result]) -> Result:
+    def _wait_for_workers(self, wait: Callable[..., Result]) -> Result:
         """Wait for a result as long as the cluster has workers."""
         alone_s = time.monotonic()
         while True:
             try:
-                return wait(timeout=_LOOKED_AFTER_S)
+                return wait(timeout=_POLL_INTERVAL_S)
             except (Empty, TimeoutError):
-                if self._look():
+                if self._count_threads():
                     alone_s = time.monotonic()
                 elif time.monotonic() - alone_s > _WORKERS_WITHIN_S:
                     cure = f"start workers with: dask worker {self.address} --nworkers auto --nthreads 1"
                     raise HostError(f"the Dask scheduler at {self.address} has no workers", cure) from None
 
-    def _look(self) -> int:
+    def _count_threads(self) -> int:
         """Return the total number of worker threads. The value is cached briefly."""
-        if time.monotonic() - self._looked_s >= _LOOKED_AFTER_S:
+        if time.monotonic() - self._looked_s >= _POLL_INTERVAL_S:
             try:
                 self._threads = sum(self._client.nthreads().values())
             except OSError as error:
-                raise self._gone() from error
+                raise self._connection_lost() from error
             self._looked_s = time.monotonic()
         return self._threads
 
@@ -126,9 +126,9 @@ class Cluster:
         from distributed import KilledWorker  # noqa: PLC0415
 
         try:
-            found: Answer[Any] | HarnessError = self._patiently(future.result)
+            found: Answer[Any] | HarnessError = self._wait_for_workers(future.result)
         except (CancelledError, OSError) as error:
-            raise self._gone() from error
+            raise self._connection_lost() from error
         except KilledWorker as error:
             missing = (
                 f"{error.allowed_failures + 1} workers of the Dask cluster at {self.address} died while "
@@ -137,11 +137,11 @@ class Cluster:
             raise HostError(missing, "give the workers more memory, or run without --dask") from error
         except ImportError as error:
             raise HostError(
-                f"an import failed on a worker of the Dask cluster at {self.address}: {error}", _SAME_THERE
+                f"an import failed on a worker of the Dask cluster at {self.address}: {error}", _VERSION_HINT
             ) from error
         return found
 
-    def _gone(self) -> HostError:
+    def _connection_lost(self) -> HostError:
         return HostError(
             f"lost the connection to the Dask scheduler at {self.address}", "restart the scheduler"
         )
@@ -169,7 +169,7 @@ def _portable_pickle(value: object) -> bytes:
     return data.getvalue()
 
 
-def _answer(asked_by: str, asked: bytes) -> Answer[Any] | HarnessError:
+def _answer(asked_by: str, request: bytes) -> Answer[Any] | HarnessError:
     """Run a prediction on a worker, after checking that it has the same harness as the client."""
     if identity() != asked_by:
         from distributed import get_worker  # noqa: PLC0415
@@ -178,8 +178,8 @@ def _answer(asked_by: str, asked: bytes) -> Answer[Any] | HarnessError:
             f"version mismatch: the worker at {get_worker().address} has multicast-harness {identity()}, "
             f"but this host has {asked_by}"
         )
-        raise HostError(missing, _SAME_THERE)
-    plan, ask = pickle.loads(asked)  # noqa: S301  any client can already run code on a worker
+        raise HostError(missing, _VERSION_HINT)
+    plan, ask = pickle.loads(request)  # noqa: S301  any client can already run code on a worker
     return answer(plan, ask)
 
 
@@ -196,7 +196,7 @@ def _connected(address: str) -> Client:
         logging.getLogger(logger).setLevel(logging.CRITICAL)
     try:
         socket.create_connection(get_address_host_port(address), _SCHEDULER_WITHIN_S).close()
-        server, version = asyncio.run(asyncio.wait_for(_asked(address), _SCHEDULER_WITHIN_S))
+        server, version = asyncio.run(asyncio.wait_for(_identify_server(address), _SCHEDULER_WITHIN_S))
         if server != "Scheduler":
             raise ValueError(f"the server at that address is a {server.lower()}")
         if version != (here := distributed.__version__):
@@ -213,7 +213,7 @@ def _connected(address: str) -> Client:
         raise HostError(missing, cure) from error
 
 
-async def _asked(address: str) -> tuple[str, str]:
+async def _identify_server(address: str) -> tuple[str, str]:
     """Return the type and the Dask version that a server reports."""
     from distributed import Security, rpc  # noqa: PLC0415
 

@@ -35,7 +35,7 @@ def answers(
         yield number, ask(number)
         left = size - number - 1
         if processes > 1 and left > 1 and time.monotonic() - began_s > PATIENCE_S:
-            yield from _side_by_side(ask, range(number + 1, size), processes)
+            yield from _in_parallel(ask, range(number + 1, size), processes)
             return
 
 
@@ -54,7 +54,7 @@ _asked: Callable[[int], object] | None = None
 """In a worker process, the function inherited from the parent."""
 
 
-def _side_by_side(
+def _in_parallel(
     ask: Callable[[int], Answer], numbers: range, processes: int
 ) -> Generator[tuple[int, Answer]]:
     import multiprocessing  # noqa: PLC0415  needed only for long batches
@@ -64,7 +64,7 @@ def _side_by_side(
     executor = ProcessPoolExecutor(
         processes,
         mp_context=multiprocessing.get_context("fork"),
-        initializer=_begin,
+        initializer=_init_worker,
         initargs=(ask, os.getpid()),
     )
     ended = False
@@ -84,7 +84,7 @@ def _side_by_side(
         executor.shutdown(cancel_futures=True)
 
 
-def _begin(ask: Callable[[int], object], parent: int) -> None:
+def _init_worker(ask: Callable[[int], object], parent: int) -> None:
     """Initialise a worker so that it exits with its parent and leaves Ctrl-C to the parent."""
     from multicast_harness.engine.runner.workers import die_with_parent  # noqa: PLC0415
 

@@ -21,7 +21,7 @@ class Happened:
     name: Callable[[Address], str]
 
 
-def _said(event: Say, when: Happened) -> Record:
+def _output_line(event: Say, when: Happened) -> Record:
     return ToolSaid(at_s=when.at_s, tool=when.tool, host=when.host, text=event.text, error=event.error)
 
 
@@ -45,5 +45,5 @@ def _figures(event: Figures, when: Happened) -> Record:
 
 Recorded = Callable[[Any, Happened], Record]
 """A function that converts an event to a record."""
-COMMON: Mapping[type[Event], Recorded] = {Say: _said, Figures: _figures}
+COMMON: Mapping[type[Event], Recorded] = {Say: _output_line, Figures: _figures}
 """Converters for the events that any kind of tool can produce."""

@@ -14,7 +14,7 @@ from multicast_harness.plan.types.model import Forgery
 
 def frame_of(forgery: Forgery, speed: float = 1.0) -> bytes:
     """Build the frame for a forged packet, dividing its timer fields by ``speed``."""
-    message = _compressed(forgery.message, speed)
+    message = _scale_timers(forgery.message, speed)
     if isinstance(message, Hello):
         return hello_frame(message, source_mac=mac_bytes(forgery.source_mac))
     mac = forgery.destination_mac
@@ -30,7 +30,7 @@ def frame_of(forgery: Forgery, speed: float = 1.0) -> bytes:
     )
 
 
-def _compressed(message: Message | Hello, speed: float) -> Message | Hello:
+def _scale_timers(message: Message | Hello, speed: float) -> Message | Hello:
     """Scale the timer fields of a message for a lab that runs ``speed`` times faster."""
     match message:
         case Query():

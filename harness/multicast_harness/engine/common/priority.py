@@ -14,7 +14,7 @@ from pathlib import Path
 
 from multicast_harness.net.sockets._platform import is_linux
 
-_LEAST_NICE = -20
+_MIN_NICE = -20
 _PRIORITY = 1
 """The lowest SCHED_RR priority (sched(7))."""
 
@@ -28,12 +28,12 @@ def ahead_of_others(programs: Iterable[int] = ()) -> Iterator[None]:
     processes = (os.getpid(), *programs)
     nice = os.getpriority(os.PRIO_PROCESS, 0)
     for process in processes:
-        _go_first(process)
+        _raise_priority(process)
     try:
         yield
     finally:
         for process in processes:
-            _go_as_before(process, nice)
+            _restore_priority(process, nice)
 
 
 def may_go_first() -> bool:
@@ -49,7 +49,7 @@ def may_go_first() -> bool:
     return True
 
 
-def _go_first(process: int) -> None:
+def _raise_priority(process: int) -> None:
     for thread in _threads(process):
         try:
             os.sched_setscheduler(thread, os.SCHED_RR, os.sched_param(_PRIORITY))
@@ -57,10 +57,10 @@ def _go_first(process: int) -> None:
             continue
         except OSError:  # not permitted, or this cgroup has no real-time budget
             with suppress(OSError):
-                os.setpriority(os.PRIO_PROCESS, thread, _LEAST_NICE)
+                os.setpriority(os.PRIO_PROCESS, thread, _MIN_NICE)
 
 
-def _go_as_before(process: int, nice: int) -> None:
+def _restore_priority(process: int, nice: int) -> None:
     for thread in _threads(process):
         with suppress(OSError):  # the thread has exited, or its priority was never raised
             os.sched_setscheduler(thread, os.SCHED_OTHER, os.sched_param(0))

@@ -158,8 +158,8 @@ class Account:
         for sent in requests.values():
             self._write_requests(sent)
         answers, self._answers = self._answers, {}
-        for heard in answers.values():
-            self._write_answers(heard)
+        for replies in answers.values():
+            self._write_answers(replies)
 
     # --- memberships --------------------------------------------------------------------------------------
 

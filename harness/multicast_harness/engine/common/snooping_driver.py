@@ -202,13 +202,13 @@ class SnoopingDriver(ABC):
         behaviour = plane.behaviour
         if carries_pim(frame) and not (behaviour.snooping and behaviour.learn_router_from_pim):
             return []
-        sends = self._take_over(behaviour.dialect, plane.machine.receive(port, frame, now), now)
+        sends = self._apply_effects(behaviour.dialect, plane.machine.receive(port, frame, now), now)
         if self.keeps_reports_from_nodes and is_of_a_member(frame):
             sends = [send for send in sends if send.port not in self._nodes]
         if behaviour.one_list_of_routers:
             for dialect, other in self._planes.items():
                 if other is not plane:
-                    sends += self._take_over(dialect, other.machine.receive(port, frame, now), now)
+                    sends += self._apply_effects(dialect, other.machine.receive(port, frame, now), now)
         return sends
 
     def _tick(self, now: float) -> list[Send]:
@@ -217,11 +217,11 @@ class SnoopingDriver(ABC):
         for dialect, plane in self._planes.items():
             due_s = plane.machine.next_deadline()
             if due_s is not None and due_s <= now:
-                sends += self._take_over(dialect, plane.machine.tick(now), now)
+                sends += self._apply_effects(dialect, plane.machine.tick(now), now)
         return sends
 
     def _carry_out(self, dialect: Dialect, effects: Iterable[Effect], now: float) -> None:
-        self._finish(self._take_over(dialect, effects, now))
+        self._finish(self._apply_effects(dialect, effects, now))
 
     def _finish(self, sends: Iterable[Send]) -> None:
         """Send frames and set the alarm for the state machines' next deadlines.
@@ -233,7 +233,7 @@ class SnoopingDriver(ABC):
             if (due_s := plane.machine.next_deadline(self._alarm.next_s)) is not None:
                 self._alarm.set(max(due_s, self._reached_s))
 
-    def _take_over(self, dialect: Dialect, effects: Iterable[Effect], now: float) -> list[Send]:
+    def _apply_effects(self, dialect: Dialect, effects: Iterable[Effect], now: float) -> list[Send]:
         """Record a state machine's effects, apply them to its tables, and return the frames to send."""
         self._reached_s = max(self._reached_s, now)
         plane, journal = self._planes[dialect], self._journal

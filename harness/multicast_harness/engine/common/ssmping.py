@@ -44,15 +44,15 @@ def _program(plan: Plan, tool: SsmpingdClients, host: PlanHost, chance: random.R
 
 
 def _servers(plan: Plan, tool: SsmpingdClients, installed: bool) -> Iterator[Hosted]:
-    clients = (one for one in plan.tools if isinstance(one, SsmpingdClients))
-    sharing = [one for one in clients if _server_of(one, installed) == _server_of(tool, installed)]
+    clients = (other for other in plan.tools if isinstance(other, SsmpingdClients))
+    sharing = [client for client in clients if _server_of(client, installed) == _server_of(tool, installed)]
     if sharing and sharing[0].number == tool.number:
         yield Hosted(
             host=tool.server,
             role=ProgramRole.SERVER,
             program=SsmpingServer(SsmpingServerConfig(version=tool.version, rationed=False)),
-            start_s=min(one.start_s for one in sharing),
-            stop_s=max(one.stop_s for one in sharing),
+            start_s=min(client.start_s for client in sharing),
+            stop_s=max(client.stop_s for client in sharing),
         )
 
 

@@ -20,10 +20,10 @@ from multicast_harness.net.sockets._platform import require_linux
 _PREFIX = "mcast-lab"
 _SOCKETS = Path("/proc/self/net/unix")
 _FIELDS, _FLAGS = 8, 3
-_ANOTHER = re.compile(r"[^A-Za-z0-9._-]+")
-_LONGEST = 60
+_INVALID_CHARACTERS = re.compile(r"[^A-Za-z0-9._-]+")
+_MAX_NAME_LENGTH = 60
 _READINGS = 3
-_ACCEPTS_WITHIN_S = 5.0
+_CONNECT_TIMEOUT_S = 5.0
 _LISTENS = "00010000"
 """The flags of a listening socket (__SO_ACCEPTCON in linux/net.h)."""
 _CREDENTIALS = struct.Struct("iII")
@@ -44,7 +44,7 @@ class NameTakenError(HarnessError):
 
 def as_name(text: str) -> str:
     """Convert text to a valid lab name, which consists of letters, digits, ``.``, ``_`` and ``-``."""
-    return _ANOTHER.sub("-", text).strip("-.")[:_LONGEST] or "lab"
+    return _INVALID_CHARACTERS.sub("-", text).strip("-.")[:_MAX_NAME_LENGTH] or "lab"
 
 
 def claim(wanted: str, *, exactly: bool = False) -> tuple[str, socket.socket]:
@@ -110,7 +110,7 @@ def names() -> tuple[str, ...]:
 def is_there(name: str) -> bool:
     """Return whether the current user has a lab with exactly this name."""
     try:
-        connect(name, _ACCEPTS_WITHIN_S).close()
+        connect(name, _CONNECT_TIMEOUT_S).close()
     except NoLabError:
         return False
     return True

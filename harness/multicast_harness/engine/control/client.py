@@ -15,8 +15,8 @@ from multicast_harness.engine.control.messages import Message
 from multicast_harness.errors import ExitCode, HarnessError, LabError
 from multicast_harness.name_matching import listed, meant
 
-_ANSWERS_WITHIN_S = 20.0
-_ENDS_WITHIN_S = 20.0
+_RESPONSE_TIMEOUT_S = 20.0
+_EXIT_TIMEOUT_S = 20.0
 
 
 class RefusedError(HarnessError):
@@ -62,7 +62,7 @@ def ask(lab: str, do: str, **details: object) -> Answer:
 
     Raises NoLabError, RefusedError, or LabError if the daemon does not respond.
     """
-    with closing(addresses.connect(lab, _ANSWERS_WITHIN_S)) as sock:
+    with closing(addresses.connect(lab, _RESPONSE_TIMEOUT_S)) as sock:
         try:
             messages.send(sock, {"do": do, **details})
             found = messages.receive(sock)
@@ -80,10 +80,10 @@ def ask(lab: str, do: str, **details: object) -> Answer:
             found = None
     if found is None:
         raise NoLabError(f'the lab "{lab}" is no longer running')
-    said, descriptors = found
-    if "error" in said:
-        raise RefusedError(str(said["error"]), int(said["exit_code"]))
-    return Answer(said=said, descriptors=descriptors)
+    response, descriptors = found
+    if "error" in response:
+        raise RefusedError(str(response["error"]), int(response["exit_code"]))
+    return Answer(said=response, descriptors=descriptors)
 
 
 def enter(lab: str, node: str) -> tuple[str, dict[str, int]]:
@@ -100,11 +100,11 @@ def look(lab: str, place: str) -> tuple[str, str, dict[str, int]]:
 
 def end(lab: str) -> None:
     """Stop a lab and wait for its daemon to exit. The daemon is killed if it does not exit in time."""
-    with closing(addresses.connect(lab, _ENDS_WITHIN_S)) as sock:
+    with closing(addresses.connect(lab, _EXIT_TIMEOUT_S)) as sock:
         process, _ = addresses.credentials(sock)
         with suppress(OSError):
             messages.send(sock, {"do": "end"})
-        if _hangs_up(sock.fileno()):
+        if _wait_for_close(sock.fileno()):
             return
         if not process:
             raise LabError(
@@ -113,11 +113,11 @@ def end(lab: str) -> None:
             )
         with suppress(ProcessLookupError):
             os.kill(process, signal.SIGKILL)
-        _hangs_up(sock.fileno())
+        _wait_for_close(sock.fileno())
 
 
-def _hangs_up(descriptor: int) -> bool:
+def _wait_for_close(descriptor: int) -> bool:
     """Wait for the peer to close the connection. Return False on timeout."""
     poll = select.poll()
     poll.register(descriptor, select.POLLRDHUP)
-    return bool(poll.poll(_ENDS_WITHIN_S * 1000))
+    return bool(poll.poll(_EXIT_TIMEOUT_S * 1000))

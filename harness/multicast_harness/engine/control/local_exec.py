@@ -59,12 +59,12 @@ def run(
         raise _refused(error) from error
     sys.stdout.flush()
     sys.stderr.flush()
-    with _terminal_kept():
+    with _restoring_terminal():
         before = signal.pthread_sigmask(signal.SIG_BLOCK, _WAITED_FOR)
         try:
             child = os.fork()
             if not child:
-                _be_child(namespaces, act, before)
+                _run_child(namespaces, act, before)
             for descriptor in namespaces.values():
                 os.close(descriptor)
             return _wait_for(child, handed_on)
@@ -98,7 +98,7 @@ def _enter(kind: str, namespaces: Mapping[str, int]) -> None:
     kernel.setns(descriptor, _KINDS[kind])
 
 
-def _be_child(namespaces: Mapping[str, int], act: Callable[[], int], mask: Iterable[int]) -> NoReturn:
+def _run_child(namespaces: Mapping[str, int], act: Callable[[], int], mask: Iterable[int]) -> NoReturn:
     code = 1
     try:
         folder = _folder()
@@ -154,7 +154,7 @@ def _wait_for(child: int, handed_on: Collection[signal.Signals]) -> int:
 
 
 @contextmanager
-def _terminal_kept() -> Iterator[None]:
+def _restoring_terminal() -> Iterator[None]:
     """Reclaim the terminal after the block if this process had it before. A shell does not hand it back."""
     try:
         terminal = os.open("/dev/tty", os.O_RDWR | os.O_CLOEXEC)

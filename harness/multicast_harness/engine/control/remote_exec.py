@@ -23,7 +23,7 @@ from multicast_harness.engine.control.frames import AT_ONCE, CHUNK, Frames, Kind
 _LOST = 128 + signal.SIGKILL
 """The exit status of a program that is terminated together with its lab."""
 _STDIN, _STDOUT, _STDERR = range(3)
-_LOOKS_EVERY_S = 0.3
+_POLL_INTERVAL_S = 0.3
 """Interval for polling whether this process is in the foreground again, since there is no notification."""
 
 
@@ -66,7 +66,7 @@ class _Command:
                 return self._status
             if is_written and self._frames.has_ended:
                 return _LOST
-            self._turn(reads=is_written)
+            self._poll_once(reads=is_written)
 
     def leave_terminal(self) -> None:
         """Restore the terminal attributes."""
@@ -77,7 +77,7 @@ class _Command:
             signal.signal(signal.SIGTTOU, before)
             self._terminal_before = None
 
-    def _turn(self, *, reads: bool) -> None:
+    def _poll_once(self, *, reads: bool) -> None:
         """Wait for I/O and signals, and handle them. ``reads`` enables receiving from the remote side."""
         is_ours = _is_in_foreground()
         if self._on_terminal and is_ours and self._terminal_before is None:
@@ -88,9 +88,9 @@ class _Command:
         wanted |= {number: select.POLLOUT for number, data in self._unwritten.items() if data}
         if self._is_asked and is_ours:
             wanted[_STDIN] = select.POLLIN
-        found = ready(wanted, None if is_ours else _LOOKS_EVERY_S)
+        found = ready(wanted, None if is_ours else _POLL_INTERVAL_S)
         for number in self._signals.taken():
-            self._hand_on(number)
+            self._forward_signal(number)
         if found.get(self._frames.fileno(), 0) & select.POLLOUT:
             self._frames.flush()
         for number, data in self._unwritten.items():
@@ -100,9 +100,9 @@ class _Command:
             self._read()
         if found.get(self._frames.fileno(), 0) & ~select.POLLOUT:
             for kind, payload in self._frames.receive():
-                self._take(kind, payload)
+                self._handle_frame(kind, payload)
 
-    def _hand_on(self, number: int) -> None:
+    def _forward_signal(self, number: int) -> None:
         if number != signal.SIGWINCH:
             self._frames.send(Kind.SIGNAL, number)
         elif self._on_terminal:
@@ -126,7 +126,7 @@ class _Command:
             data.clear()
             self._frames.send(Kind.UNREAD, number)
 
-    def _take(self, kind: Kind, payload: bytes) -> None:
+    def _handle_frame(self, kind: Kind, payload: bytes) -> None:
         match kind:
             case Kind.OUTPUT:
                 # In the background the local terminal is not raw, and would repeat the remote terminal's
@@ -140,7 +140,7 @@ class _Command:
                 self.leave_terminal()
                 os.kill(os.getpid(), signal.SIGSTOP)
                 self._frames.send(Kind.SIGNAL, int(signal.SIGCONT))
-                self._hand_on(signal.SIGWINCH)  # the window may have been resized while stopped
+                self._forward_signal(signal.SIGWINCH)  # the window may have been resized while stopped
             case Kind.ENDED:
                 self._status = int(payload)
             case _:

@@ -83,9 +83,9 @@ def build(source: Path | None, jobs: int, tell: Tell) -> Kernel:
     """
     require_supported_host()
     if lacking := missing(source):
-        what = ", ".join(one.what for one in lacking)
-        packages = " ".join(one.package for one in lacking)
-        raise HostError(f"cannot build a kernel without {what}", f"apt install {packages}")
+        descriptions = ", ".join(requirement.what for requirement in lacking)
+        packages = " ".join(requirement.package for requirement in lacking)
+        raise HostError(f"cannot build a kernel without {descriptions}", f"apt install {packages}")
     wanted = source or newest_source()
     assert wanted is not None
     kept = cache.folder()
@@ -103,13 +103,13 @@ def build(source: Path | None, jobs: int, tell: Tell) -> Kernel:
         make = ("make", "-C", str(tree), f"O={output}", "ARCH=um", f"LOCALVERSION={cache.MARK}")
         tell("configuring")
         _run((*make, f"KCONFIG_ALLCONFIG={options}", "allnoconfig"))
-        if lost := _lost(options, output / ".config", tree):
+        if lost := _missing_options(options, output / ".config", tree):
             raise LabError(
                 f"this kernel source cannot be configured with options that labs require: {', '.join(lost)}"
             )
         _run((*make, f"-j{jobs}", "linux"), tell)
         release = (output / "include/config/kernel.release").read_text(encoding="ascii").strip()
-        return _keep(release, output, kept)
+        return _install(release, output, kept)
 
 
 def _unpacked(archive: Path, folder: Path, tell: Tell) -> Path:
@@ -126,7 +126,7 @@ def _copied(source: Path, folder: Path, tell: Tell) -> Path:
     return tree
 
 
-def _lost(options: Path, config: Path, tree: Path) -> list[str]:
+def _missing_options(options: Path, config: Path, tree: Path) -> list[str]:
     """Return the requested options that this kernel version has but that were not set as requested."""
     written = set(config.read_text(encoding="ascii").splitlines())
     lost = [
@@ -134,10 +134,10 @@ def _lost(options: Path, config: Path, tree: Path) -> list[str]:
         for line in options.read_text(encoding="ascii").splitlines()
         if line.startswith("CONFIG_") and line not in written
     ]
-    return [f"CONFIG_{name}" for name in lost if _knows(tree, name)]
+    return [f"CONFIG_{name}" for name in lost if _has_option(tree, name)]
 
 
-def _knows(tree: Path, option: str) -> bool:
+def _has_option(tree: Path, option: str) -> bool:
     found = subprocess.run(  # noqa: S603  the option name is our own
         ("grep", "-rqE", "--include=Kconfig*", rf"^\s*(menu)?config {option}$", str(tree)),  # noqa: S607
         check=False,
@@ -147,22 +147,22 @@ def _knows(tree: Path, option: str) -> bool:
 
 def _run(command: tuple[str, ...], tell: Tell | None = None) -> None:
     """Run a build step. On failure, raise LabError with the last lines of its output."""
-    said: list[str] = []
+    last_lines: list[str] = []
     done = 0
     with subprocess.Popen(  # noqa: S603  make and tar, without a shell
         command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
     ) as process:
         assert process.stdout is not None
         for line in process.stdout:
-            said = [*said[1 - _LAST_LINES :], line.rstrip()]
+            last_lines = [*last_lines[1 - _LAST_LINES :], line.rstrip()]
             if tell is not None and (compiled := _COMPILED.match(line)) is not None:
                 done += 1
                 tell(f"compiling file {done}: {compiled[1]}")
     if process.returncode:
-        raise LabError(f"{command[0]} exited with status {process.returncode}:\n" + "\n".join(said))
+        raise LabError(f"{command[0]} exited with status {process.returncode}:\n" + "\n".join(last_lines))
 
 
-def _keep(release: str, output: Path, kept: Path) -> Kernel:
+def _install(release: str, output: Path, kept: Path) -> Kernel:
     """Move the kernel into the cache atomically, so that a partial kernel is never visible."""
     new = output.parent / "kept"
     new.mkdir()

@@ -49,15 +49,16 @@ def kernels() -> tuple[Kernel, ...]:
 def release(kernel: Path) -> str:
     """Return the release that a kernel reports. Raises HostError if the file is not a runnable kernel."""
     try:
-        told = subprocess.run((kernel, "--version"), capture_output=True, text=True, check=False, timeout=10)  # noqa: S603
-        why = told.stderr.strip() or f"it exited with status {told.returncode}"
+        command = (kernel, "--version")
+        result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=10)  # noqa: S603
+        why = result.stderr.strip() or f"it exited with status {result.returncode}"
     except OSError as error:
         why = str(error.strerror)
     except subprocess.TimeoutExpired:
         why = "it timed out when run with --version"
     else:
-        if told.returncode == 0:
-            return told.stdout.strip()
+        if result.returncode == 0:
+            return result.stdout.strip()
     raise HostError(f"{kernel} is not a User Mode Linux kernel that runs on this host: {why}", f"run {BUILD}")
 
 

@@ -29,15 +29,15 @@ class Change:
 
 def change(tree: Path, changes: Iterable[Change]) -> None:
     """Patch a source tree. Raises LabError if a pattern does not match as expected."""
-    for one in changes:
-        path = tree / one.file
+    for patch in changes:
+        path = tree / patch.file
         try:
-            text, found = re.subn(one.old, one.new, path.read_text(encoding="utf-8"), flags=re.MULTILINE)
+            text, found = re.subn(patch.old, patch.new, path.read_text(encoding="utf-8"), flags=re.MULTILINE)
         except OSError as error:
             raise LabError(f"not a Linux source tree: {error}") from error
-        if (found > 1 and not one.everywhere) or not (found or one.only_some):
+        if (found > 1 and not patch.everywhere) or not (found or patch.only_some):
             raise LabError(
-                f"cannot patch this kernel source: {one.file} differs from the supported versions, Linux "
+                f"cannot patch this kernel source: {patch.file} differs from the supported versions, Linux "
                 "6.1 to 7.3"
             )
         path.unlink()  # it may be a link into the user's source tree

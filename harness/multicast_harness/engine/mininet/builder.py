@@ -25,7 +25,7 @@ from mininet.net import Mininet
 from mininet.node import Host, Node, Switch
 
 READY, GOES_ON = b".", b"+"
-_LONGEST = 4096
+_MAX_MESSAGE_BYTES = 4096
 
 
 class RefusedError(Exception):
@@ -76,11 +76,11 @@ def set_up(node: Node, settings: str = "") -> None:
 
 
 def _run(node: Node, command: str) -> None:
-    if said := node.cmd(command).strip():
-        raise RefusedError(f"{node.name}: {command}: {said}")
+    if output := node.cmd(command).strip():
+        raise RefusedError(f"{node.name}: {command}: {output}")
 
 
-def _hand_out(lab: socket.socket, node: Node) -> None:
+def _send_namespace(lab: socket.socket, node: Node) -> None:
     namespace = os.open(f"/proc/{node.pid}/ns/net", os.O_RDONLY)
     socket.send_fds(lab, [node.name.encode()], [namespace])
     os.close(namespace)
@@ -93,9 +93,9 @@ def main(lab: socket.socket, network: dict[str, Any]) -> None:
     Mininet.inited = True  # otherwise it raises system-wide limits (util.fixLimits)
     net = Mininet(controller=None)
     for name, bridge in network["switches"].items():
-        _hand_out(lab, net.addSwitch(name, cls=Bridge, bridge=bridge))
+        _send_namespace(lab, net.addSwitch(name, cls=Bridge, bridge=bridge))
     for name in network["hosts"]:
-        _hand_out(lab, net.addHost(name, cls=Host, ip=None, lo="down"))
+        _send_namespace(lab, net.addHost(name, cls=Host, ip=None, lo="down"))
     lab.send(READY)
     if not lab.recv(1):
         return
@@ -114,4 +114,4 @@ if __name__ == "__main__":
         try:
             main(_lab, json.load(sys.stdin))
         except Exception as _error:  # noqa: BLE001  Mininet raises nothing more specific
-            _lab.send(f"{type(_error).__name__}: {_error}".encode()[:_LONGEST])
+            _lab.send(f"{type(_error).__name__}: {_error}".encode()[:_MAX_MESSAGE_BYTES])

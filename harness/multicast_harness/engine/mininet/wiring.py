@@ -28,15 +28,15 @@ from multicast_harness.errors import HostRefusedError, LabError
 
 LIMIT_S = 60.0
 """The time limit for creating a node or link, or starting all switches. Each takes 0.1 s on a busy host."""
-_ENDS_WITHIN_S = 10.0
-_APART = (
+_EXIT_TIMEOUT_S = 10.0
+_ISOLATION_COMMAND = (
     *("setpriv", "--pdeathsig", "KILL"),
     *("unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"),
 )
-_MAKER = Path(__file__).with_name("builder.py")
+_BUILDER = Path(__file__).with_name("builder.py")
 _READY, _GOES_ON = b".", b"+"  # must match the helper script
-_LONGEST = 4096
-_CURE = "run mcast doctor to find out what is missing, or use --backend netns, which does not need Mininet"
+_MAX_MESSAGE_BYTES = 4096
+_HINT = "run mcast doctor to find out what is missing, or use --backend netns, which does not need Mininet"
 
 
 class MininetWiring(HeldFabric):
@@ -50,7 +50,7 @@ class MininetWiring(HeldFabric):
         self._maker = self._start()
         self._maker.settimeout(LIMIT_S)
         switches = {switch.name for switch in self._switches}
-        for name, fd in self._made(self._maker):
+        for name, fd in self._created_nodes(self._maker):
             if name == RELAY:
                 self._cut = CutCables(fd, self._cabling.inner)
             else:
@@ -62,7 +62,7 @@ class MininetWiring(HeldFabric):
             if host.node:
                 self._host_fds[host.name] = os.dup(self._host_fds[host.node])
         self._maker.send(_READY)
-        for _ in self._made(self._maker):
+        for _ in self._created_nodes(self._maker):
             pass
         self._bridge_over_cables()
 
@@ -72,7 +72,7 @@ class MininetWiring(HeldFabric):
             self._maker.close()
         if self._process is not None:
             with suppress(subprocess.TimeoutExpired):
-                self._process.wait(_ENDS_WITHIN_S)
+                self._process.wait(_EXIT_TIMEOUT_S)
             self._process.kill()
             self._process.wait()
         self._maker = self._process = None
@@ -83,7 +83,7 @@ class MininetWiring(HeldFabric):
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         with theirs:
             self._process = subprocess.Popen(  # noqa: S603  known programs from a fixed PATH
-                (*_APART, interpreter(), str(_MAKER), str(theirs.fileno())),
+                (*_ISOLATION_COMMAND, interpreter(), str(_BUILDER), str(theirs.fileno())),
                 pass_fds=(theirs.fileno(),),
                 env=os.environ | {"PATH": PATH, "LC_ALL": "C"},
                 stdin=subprocess.PIPE,
@@ -94,24 +94,26 @@ class MininetWiring(HeldFabric):
             pipe.write(self._network())
         return ours
 
-    def _made(self, maker: socket.socket) -> Iterator[tuple[str, int]]:
+    def _created_nodes(self, maker: socket.socket) -> Iterator[tuple[str, int]]:
         """Yield the name and namespace of each node that Mininet creates, until it reports READY."""
         count = 0
         while True:
             try:
-                said, fds, _, _ = socket.recv_fds(maker, _LONGEST, 1, socket.MSG_CMSG_CLOEXEC)
+                message, fds, _, _ = socket.recv_fds(maker, _MAX_MESSAGE_BYTES, 1, socket.MSG_CMSG_CLOEXEC)
             except TimeoutError as error:
                 raise LabError(
                     f"timed out after {LIMIT_S:g} s waiting for Mininet, which had created {count} nodes"
                 ) from error
             if fds:
                 count += 1
-                yield said.decode(), fds[0]
-            elif said == _READY:
+                yield message.decode(), fds[0]
+            elif message == _READY:
                 return
-            elif said != _GOES_ON:
-                what = said.decode(errors="replace") or "its process exited; see the lab's log for its output"
-                raise HostRefusedError(f"Mininet failed to create the network: {what}", _CURE)
+            elif message != _GOES_ON:
+                reason = (
+                    message.decode(errors="replace") or "its process exited; see the lab's log for its output"
+                )
+                raise HostRefusedError(f"Mininet failed to create the network: {reason}", _HINT)
 
     def _network(self) -> str:
         """Return the network description as JSON. Interfaces in a shared namespace belong to its node."""
@@ -124,10 +126,15 @@ class MininetWiring(HeldFabric):
         return json.dumps(
             {
                 "switches": {
-                    one.name: {"name": BRIDGE, "index": INTERFACE_INDEX, "mac": one.mac, "mtu": one.mtu}
-                    if one.bridged
+                    switch.name: {
+                        "name": BRIDGE,
+                        "index": INTERFACE_INDEX,
+                        "mac": switch.mac,
+                        "mtu": switch.mtu,
+                    }
+                    if switch.bridged
                     else None
-                    for one in self._switches
+                    for switch in self._switches
                 },
                 "hosts": [*(host.name for host in self._hosts if not host.node), *relay],
                 "relay": relay,

@@ -34,7 +34,7 @@ from multicast_harness.errors import HarnessError
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types.model import Plan
 
-_LOOKS_EVERY_S = 0.05
+_POLL_INTERVAL_S = 0.05
 
 
 class Adopted(HeldFabric):
@@ -92,7 +92,7 @@ class Control:
         self._loop = Loop()
         self._clock = Clock(speed=plan.speed)
         ports = [port.name for port in self._switch.ports]
-        self._devices = Devices(plan, self._loop, self._clock, _tell, partial(Adopted, ports=ports))
+        self._devices = Devices(plan, self._loop, self._clock, _log_record, partial(Adopted, ports=ports))
         self._up = dict.fromkeys(ports, True)
         self._netlink = NetlinkSocket()
 
@@ -103,23 +103,23 @@ class Control:
         self._devices.start()
         self._loop.watch(sys.stdin.fileno(), self._end)
         print("ready", flush=True)  # noqa: T201  Mininet waits for it
-        self._look()
+        self._poll_carriers()
         self._loop.run_until(float("inf"))
 
-    def _look(self) -> None:
+    def _poll_carriers(self) -> None:
         for state in map(link_states.link_state, self._netlink.dump(link_states.get_links())):
             up = state.oper_state is OperState.UP
             if state.name in self._up and up != self._up[state.name]:
                 self._up[state.name] = up
                 self._devices.switch(self._switch.name).port_changed(state.name, up=up)
-        self._loop.call_at(self._loop.now() + _LOOKS_EVERY_S, self._look)
+        self._loop.call_at(self._loop.now() + _POLL_INTERVAL_S, self._poll_carriers)
 
     def _end(self) -> None:
         self._devices.close()
         sys.exit(0)
 
 
-def _tell(record: Record) -> None:
+def _log_record(record: Record) -> None:
     if isinstance(record, TableLine | Mode):
         print(change(record), file=sys.stderr, flush=True)  # noqa: T201  the switch's log
 

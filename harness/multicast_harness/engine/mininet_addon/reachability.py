@@ -19,7 +19,7 @@ from typing import Any
 GROUP, PORT = "239.192.0.1", 5405
 LENGTH_S, PERIOD_S, END_S = 320.0, 1.0, 30.0
 """In switch time, which ``speed`` scales. Reception within the last END_S counts as reception to the end."""
-_REPORTS_AGAIN_WITHIN = "igmpv?_unsolicited_report_interval"
+_REPORT_INTERVAL_SYSCTLS = "igmpv?_unsolicited_report_interval"
 """The sysctls for the delay, in milliseconds, before a host's interface repeats its unsolicited report."""
 
 
@@ -37,9 +37,9 @@ def mcast(net: Any) -> None:
     for running in hosts.values():
         running.stdin.write("\n")
         running.stdin.flush()
-    heard = {host.IP(): json.loads(running.communicate()[0]) for host, running in hosts.items()}
+    last_received = {host.IP(): json.loads(running.communicate()[0]) for host, running in hosts.items()}
     names = {host.IP(): host.name for host in net.hosts}
-    output("\n".join(table(heard, names, speed)) + "\n")
+    output("\n".join(table(last_received, names, speed)) + "\n")
 
 
 def table(heard: Mapping[str, Mapping[str, float]], names: Mapping[str, str], speed: float) -> list[str]:
@@ -50,8 +50,8 @@ def table(heard: Mapping[str, Mapping[str, float]], names: Mapping[str, str], sp
         for sender in names:
             if sender != receiver:
                 groups.setdefault(_until(of.get(sender), speed), []).append(names[sender])
-        said = ", ".join(f"{' '.join(who)} {until}" for until, who in groups.items())
-        lines.append(f"{names[receiver]}: {said}")
+        summary = ", ".join(f"{' '.join(senders)} {until}" for until, senders in groups.items())
+        lines.append(f"{names[receiver]}: {summary}")
     return lines
 
 
@@ -65,7 +65,7 @@ def _until(last_s: float | None, speed: float) -> str:
 
 def take_part(speed: float, own: str) -> dict[str, float]:
     """Send and receive until the test ends. Return the time of the last datagram from each other host."""
-    for setting in Path("/proc/sys/net/ipv4/conf").glob(f"*/{_REPORTS_AGAIN_WITHIN}"):
+    for setting in Path("/proc/sys/net/ipv4/conf").glob(f"*/{_REPORT_INTERVAL_SYSCTLS}"):
         setting.write_text(str(max(1, round(int(setting.read_text()) / speed))), encoding="ascii")
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
         interface = socket.inet_aton(own)
@@ -75,7 +75,7 @@ def take_part(speed: float, own: str) -> dict[str, float]:
         sys.stdin.readline()  # wait until all hosts are ready
         sock.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, socket.inet_aton(GROUP) + interface)
         began_s = next_s = time.monotonic()
-        heard: dict[str, float] = {}
+        last_received: dict[str, float] = {}
         while (now_s := time.monotonic()) < began_s + LENGTH_S / speed:
             if now_s >= next_s:
                 sock.sendto(b"mcast", (GROUP, PORT))
@@ -86,8 +86,8 @@ def take_part(speed: float, own: str) -> dict[str, float]:
             except TimeoutError:
                 continue
             if source != own:
-                heard[source] = time.monotonic() - began_s
-        return heard
+                last_received[source] = time.monotonic() - began_s
+        return last_received
 
 
 if __name__ == "__main__":

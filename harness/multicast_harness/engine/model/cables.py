@@ -154,9 +154,9 @@ class CableEnd:
     def chancy(self, kind: DatagramType) -> bool:
         """Return whether such datagrams are randomly dropped or queued, and so need individual simulation."""
         return any(
-            one.holds_frames or 0 < one.loss < 1
-            for one in self.impairments
-            if any(concerns_traits(one, traits) for traits in kind.traits())
+            impairment.holds_frames or 0 < impairment.loss < 1
+            for impairment in self.impairments
+            if any(concerns_traits(impairment, traits) for traits in kind.traits())
         )
 
     def passes(self, kind: DatagramType) -> bool:
@@ -164,8 +164,8 @@ class CableEnd:
         if not self.up or not all(map(self.fits, kind.sizes)):
             return False
         return not any(
-            one.loss >= 1 and concerns_traits(one, traits)
-            for one in self.impairments
+            impairment.loss >= 1 and concerns_traits(impairment, traits)
+            for impairment in self.impairments
             for traits in kind.traits()
         )
 
@@ -190,10 +190,14 @@ class CableEnd:
     def _moments(self, traits: Traits, length: int) -> tuple[float, ...]:
         if self._chance is None or self._holds is None:
             return (self._agenda.now,)
-        for one in self.impairments:
-            if one.cable is not None:
+        for impairment in self.impairments:
+            if impairment.cable is not None:
                 continue  # the queue applies losses on bond member links
-            if one.loss and concerns_traits(one, traits) and self._chance.random() < one.loss:
+            if (
+                impairment.loss
+                and concerns_traits(impairment, traits)
+                and self._chance.random() < impairment.loss
+            ):
                 return ()
         return self._holds.pass_on(traits, length, self._agenda.now)
 

@@ -27,7 +27,7 @@ Departure = tuple[Callable[[Any, bytes], None], Any, bytes]
 """A send function, a path that is opaque to the event queue, and the payload to send."""
 _Planned = tuple[float, int, Call]
 """The due time, the scheduling sequence number and the callback."""
-_CROWD = 64
+_MIN_SORTED_BATCH = 64
 """The minimum batch size for which sorting is worthwhile."""
 
 
@@ -64,12 +64,12 @@ class Agenda:
         else:
             heapq.heappush(self._later, (at_s, self._serial, call))
 
-    def _line_up(self) -> None:
+    def _enqueue_new(self) -> None:
         """Move newly scheduled events to the heap or the sorted list."""
         new, lined_up = self._new, self._sorted
-        if len(new) < max(_CROWD, len(lined_up) // 4):
-            for one in new:
-                heapq.heappush(self._later, one)
+        if len(new) < max(_MIN_SORTED_BATCH, len(lined_up) // 4):
+            for event in new:
+                heapq.heappush(self._later, event)
         else:
             lined_up += new
             lined_up.sort(reverse=True)
@@ -91,7 +91,7 @@ class Agenda:
                 send(path, payload)
                 continue
             if new:
-                self._line_up()
+                self._enqueue_new()
             if lined_up and not (later and later[0] < lined_up[-1]):
                 if lined_up[-1][0] > end_s:
                     break
@@ -114,8 +114,8 @@ class Agenda:
         """Return the time of the next event, or None if there are no pending events."""
         if self.frames or self._departures:
             return self.now
-        self._line_up()
-        return min((one[0] for one in (*self._later[:1], *self._sorted[-1:])), default=None)
+        self._enqueue_new()
+        return min((event[0] for event in (*self._later[:1], *self._sorted[-1:])), default=None)
 
 
 class Alarm:
@@ -141,8 +141,8 @@ class Alarm:
         """Fire no later than ``at_s``. Does nothing if it is None."""
         if at_s is not None and (not self._planned or at_s < self._planned[-1]):
             self._planned.append(at_s)
-            self._agenda.at(at_s, self._ring)
+            self._agenda.at(at_s, self._fire)
 
-    def _ring(self) -> None:
+    def _fire(self) -> None:
         self._planned.pop()
         self._call()

@@ -27,7 +27,7 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness.plan.types.model import ROUNDING, Cast, Plan, PlanHost, PlanStream
 
-_HELD_ARRIVALS = 1000
+_MAX_BUFFERED_ARRIVALS = 1000
 _REFUSED = "EPERM"
 """The error that the kernel returns when the sender's own firewall drops a datagram."""
 
@@ -85,7 +85,7 @@ class Flows:
         self._zero_s: float | None = None
         self._flows: list[_Flow] = []
         self._by_group: dict[Address, list[_Flow]] = {}
-        self._carried_by = frozenset(one.group for one in plan.vxlans)
+        self._carried_by = frozenset(vxlan.group for vxlan in plan.vxlans)
         """The VXLAN underlay groups, whose forwarding affects other datagrams."""
         self._streams = {stream.number: stream for stream in plan.streams}
         self._taps = {(name, stream.group.version) for stream in plan.streams for name in stream.watchers}
@@ -195,11 +195,13 @@ class Flows:
         error = "" if all(out for _, out in addressed) else _REFUSED
         if stream.cast is Cast.UNICAST:
             ways = [(name, self._gets_to(flow, name)) for name, out in addressed if out]
-            return self._sorted_out(flow, ((name, kind) for name, kind in ways if kind is not None), error)
+            return self._classify_hosts(
+                flow, ((name, kind) for name, kind in ways if kind is not None), error
+            )
         first = self.paths.first_step(flow.sender, kind)
         if first is None or error or stream.stays_home:
             return Reach(error=error)
-        return self._sorted_out(flow, self.paths.flood(kind, first), error)
+        return self._classify_hosts(flow, self.paths.flood(kind, first), error)
 
     def _gets_to(self, flow: _Flow, name: str) -> DatagramType | None:
         first = self.paths.first_step(self.paths.leaves_by(flow.sender, name), flow.kind)
@@ -214,18 +216,18 @@ class Flows:
         addresses = ((name, self._hosts[name].plan.unicast_for(stream.group)) for name in others)
         return tuple((name, sender.lets_out(flow.kind, address)) for name, address in addresses)
 
-    def _sorted_out(self, flow: _Flow, reached: Iterable[Reached], error: str) -> Reach:
+    def _classify_hosts(self, flow: _Flow, reached: Iterable[Reached], error: str) -> Reach:
         """Determine which reached hosts receive the datagram on a socket and which are seen to be flooded."""
         stream = flow.stream
-        heard: list[str] = []
+        receivers: list[str] = []
         flooded: list[str] = []
         for name, kind in reached:
             host = self._hosts[name]
             if host.takes(kind, stream):
-                heard.append(name)
+                receivers.append(name)
             if self._is_flooded(host, stream):
                 flooded.append(name)
-        return Reach(hosts=tuple(heard), flooded=tuple(flooded), error=error)
+        return Reach(hosts=tuple(receivers), flooded=tuple(flooded), error=error)
 
     def _is_flooded(self, host: Host, stream: PlanStream) -> bool:
         if stream.cast is Cast.UNICAST or (host.name, stream.group.version) not in self._taps:
@@ -271,7 +273,7 @@ class Flows:
         key = (datagram.stream, datagram.sender, datagram.sequence)
         arrival = self._arrivals.get(key)
         if arrival is None:
-            if len(self._arrivals) >= _HELD_ARRIVALS:
+            if len(self._arrivals) >= _MAX_BUFFERED_ARRIVALS:
                 self._report_arrivals()
             arrival = self._arrivals[key] = _Arrival(self._agenda.now, [], [])
         if host.takes(datagram.kind, stream):

@@ -10,7 +10,7 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.resolve.addresses import mac_bytes
 from multicast_harness.plan.types.model import PlanHost
 
-_EVERYBODY = b"\xff" * 6
+_BROADCAST_MAC = b"\xff" * 6
 
 
 class Headers:
@@ -34,12 +34,12 @@ class Headers:
         return self._made[key]
 
     def _make(self, kind: DatagramType, to: str) -> bytes:
-        destination, mac = kind.group, _EVERYBODY
+        destination, mac = kind.group, _BROADCAST_MAC
         if to:
             host = self._by_name[to]
             destination, mac = host.unicast_for(kind.group), mac_bytes(host.mac)
         return datagram_headers(
-            (self._macs.get(kind.source, _EVERYBODY), mac),
+            (self._macs.get(kind.source, _BROADCAST_MAC), mac),
             (kind.source, destination),
             (kind.source_port, kind.port),
             fragmented=len(kind.sizes) > 1,

@@ -46,7 +46,7 @@ if TYPE_CHECKING:
 
 INTERFACE = "eth0"
 _NO_MAC = bytes(6)
-_OF_THE_STACK = -1
+_STACK_SOCKET = -1
 """Used instead of a socket number for groups that the stack joins itself."""
 
 Arrived = Callable[["Host", Datagram], None]
@@ -160,7 +160,7 @@ class Host:
     def join_own_groups(self) -> None:
         """Join the groups that the network stack joins automatically."""
         for group in self.plan.own_groups:
-            self.want(group, _OF_THE_STACK, EVERY_SOURCE)
+            self.want(group, _STACK_SOCKET, EVERY_SOURCE)
 
     def join(self, stream: PlanStream, sources: tuple[Address, ...]) -> bool:
         """Join a stream's group, restricted to ``sources`` if the stream is source-specific.
@@ -187,9 +187,9 @@ class Host:
         if not most or stream.group.version == 6:
             return True
         joined = {
-            one.group
-            for number, one in self._accepted.items()
-            if one.name == stream.name and self._sockets[number] != NO_SOURCE
+            accepted.group
+            for number, accepted in self._accepted.items()
+            if accepted.name == stream.name and self._sockets[number] != NO_SOURCE
         }
         return stream.group in joined or len(joined) < most
 
@@ -222,7 +222,7 @@ class Host:
 
     def forge(self, forgery: Forgery) -> None:
         """Send a forged packet."""
-        self._put(frame_of(forgery))
+        self._transmit(frame_of(forgery))
 
     @property
     def is_genuine(self) -> bool:
@@ -247,14 +247,14 @@ class Host:
         querier = self._queriers.get(dialect)
         if querier is not None and not querier.answered(read, port):
             self._carry_out_querier(dialect, querier.receive(port, frame, self._agenda.now))
-        self._hear(dialect, frame, read)
+        self._receive_control(dialect, frame, read)
 
     def heeds(self, frame: bytes) -> bool:
         """Return whether a repeated report can affect this host, for example by suppressing its own."""
         dialect = Dialect.of_frame(frame)
         return dialect is None or self._machine(dialect) is not None
 
-    def _hear(self, dialect: Dialect, frame: bytes, read: ControlFrame) -> None:
+    def _receive_control(self, dialect: Dialect, frame: bytes, read: ControlFrame) -> None:
         machine = self._igmp if dialect is Dialect.IGMP else self._mld
         if machine is None or (self._is_genuine and not self._reaches_stack(frame)):
             return
@@ -300,7 +300,7 @@ class Host:
             if isinstance(effect, Send) and (
                 self._firewall is None or not self._is_genuine or self._may_pass(Direction.OUT, effect.frame)
             ):
-                self._put(effect.frame)
+                self._transmit(effect.frame)
         self._wake_at(machine.next_answer_s)
 
     def _carry_out_querier(self, dialect: Dialect, effects: Iterable[Effect]) -> None:
@@ -320,11 +320,11 @@ class Host:
             return
         if dialect not in self._has_queried:
             self._has_queried = (*self._has_queried, dialect)
-        self._put(frame)
+        self._transmit(frame)
         if by_stack and self._is_genuine:
             looped = frame[:6] + _NO_MAC + frame[12:]
             if (read := dialect.parse(looped)) is not None and self._loops_back(read):
-                self._hear(dialect, looped, read)
+                self._receive_control(dialect, looped, read)
 
     def _loops_back(self, read: ControlFrame) -> bool:
         """Return whether a node's stack receives the node's own query.
@@ -335,7 +335,7 @@ class Host:
         queried = read.message.group if isinstance(read.message, Query) else None
         return queried is None or self.hears(queried, read.source)
 
-    def _put(self, frame: bytes) -> None:
+    def _transmit(self, frame: bytes) -> None:
         if self.end is not None:
             self._trail.send(self.end, frame)
 

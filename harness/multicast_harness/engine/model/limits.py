@@ -9,7 +9,7 @@ from multicast_harness.plan.types.model import FirewallCommand, Plan
 
 def refusals(plan: Plan) -> tuple[str, ...]:
     """Return a message for each part of the plan that the model cannot evaluate."""
-    return (*_firewalls(plan), *_chance_below_vxlans(plan))
+    return (*_firewalls(plan), *_random_vxlan_underlays(plan))
 
 
 def _firewalls(plan: Plan) -> Iterator[str]:
@@ -27,17 +27,17 @@ def _firewalls(plan: Plan) -> Iterator[str]:
             yield f"{name}: the model {problem}; run the scenario in a lab with --backend netns"
 
 
-def _chance_below_vxlans(plan: Plan) -> Iterator[str]:
+def _random_vxlan_underlays(plan: Plan) -> Iterator[str]:
     """Yield messages for VXLAN underlay links that randomly drop or queue packets."""
     if not plan.vxlans:
         return
     own = {host.name for host in plan.hosts if host.switch in plan.carriers} | plan.carriers
-    changed = (one for action in plan.actions for one in action.impaired)
+    changed = (impaired for action in plan.actions for impaired in action.impaired)
     ends = {
         impaired.end: None
         for impaired in (*plan.impaired, *changed)
         if impaired.end.device in own
-        and any(one.holds_frames or 0 < one.loss < 1 for one in impaired.impairments)
+        and any(impairment.holds_frames or 0 < impairment.loss < 1 for impairment in impaired.impairments)
     }
     for end in ends:
         yield (

@@ -32,7 +32,7 @@ from multicast_harness.plan.types.routing import Routing
 if TYPE_CHECKING:
     from multicast_harness.engine.model.udp import Udp
 
-_NO_ROOM = errno.errorcode[errno.ENOBUFS]
+_ENOBUFS = errno.errorcode[errno.ENOBUFS]
 
 
 class Network:
@@ -48,7 +48,7 @@ class Network:
         self.hosts: dict[str, Host] = {}
         self.flows = Flows(plan, agenda, self.switches, self.hosts, emit)
         self._make_devices(hosts_speed)
-        self._lay_cables()
+        self._connect_links()
         self._standing_by = StandingBy(plan, self._ends)
 
     @cached_property
@@ -66,7 +66,7 @@ class Network:
 
     def _make_devices(self, hosts_speed: float) -> None:
         plan, agenda, flows = self._plan, self._agenda, self.flows
-        vxlans = {one.name: one for one in plan.vxlans}
+        vxlans = {vxlan.name: vxlan for vxlan in plan.vxlans}
         journal = partial(Journal, emit=self._emit, scenario=agenda.scenario)
         for switch in plan.switches:
             vxlan = vxlans.get(switch.name)
@@ -127,7 +127,7 @@ class Network:
             if out.end is not None:
                 out.end.carry_data(replace(datagram, kind=kind))
 
-    def _lay_cables(self) -> None:
+    def _connect_links(self) -> None:
         plan = self._plan
         ports = {(switch.name, port.name): port for switch in plan.switches for port in switch.ports}
         for host in plan.hosts:
@@ -188,7 +188,7 @@ class Network:
         for impaired in ends:
             end = self._ends[impaired.end.device, impaired.end.port]
             end.impair(impaired.impairments)
-            if any(one.cable is not None for one in impaired.impairments):
+            if any(impairment.cable is not None for impairment in impaired.impairments):
                 end.headers_of = self._headers.of
         self.flows.look_for_chance()
 
@@ -235,7 +235,7 @@ class Network:
         if isinstance(vxlan, VxlanSwitch) and not vxlan.join(node):
             self._record_membership(node, stream, joined=True)
             return
-        error = "" if self.hosts[node].join(stream, sources) else _NO_ROOM
+        error = "" if self.hosts[node].join(stream, sources) else _ENOBUFS
         self._record_membership(node, stream, joined=True, error=error)
 
     def leave(self, node: str, stream: PlanStream) -> None:

@@ -20,7 +20,7 @@ _UDP_HEADER = 8
 _IPV4_HEADER, _IPV6_HEADER, _FRAGMENT_HEADER = 20, 40, 8
 _FRAGMENT_UNIT = 8
 
-_LEAST_TO_FORWARD = 2
+_MIN_FORWARDING_TTL = 2
 """The minimum TTL for forwarding. Routers decrement it and drop at zero (RFC 1812 section 5.3.1)."""
 
 Step = tuple[Switch, str]
@@ -110,7 +110,7 @@ class Paths:
         Return None if the router does not forward it.
         """
         came_in = self._hosts[router].plan
-        if self.next_hops is None or not came_in.forwards or kind.hops < _LEAST_TO_FORWARD:
+        if self.next_hops is None or not came_in.forwards or kind.hops < _MIN_FORWARDING_TTL:
             return None
         way = self.next_hops.over(came_in.switch, self._hosts[host].plan.switch)
         return None if way is None else (self._hosts[way[1].name], _routed(kind, FrameKind.UNICAST))

@@ -42,16 +42,16 @@ class Moments:
         """Return the current time."""
         if self._agenda.now != self._seen_s:
             self._seen_s = self._agenda.now
-            self._go_to(self._seen_s - self.zero_s)
+            self._advance_to(self._seen_s - self.zero_s)
         return self._now_s
 
     def is_due(self, due_s: float) -> bool:
         """Return whether a deadline has been reached."""
         if self.now() < due_s <= self._agenda.now - self.zero_s + 1e-9:
-            self._go_to(due_s)
+            self._advance_to(due_s)
         return due_s <= self._now_s
 
-    def _go_to(self, now_s: float) -> None:
+    def _advance_to(self, now_s: float) -> None:
         if now_s > self._now_s:
             self._now_s = now_s
             self.recorded_s = round(now_s, 6)
@@ -88,7 +88,7 @@ class ProgramAtWork:
         self._moments = moments
         self._listener = listener
         self._due_s: float | None = None
-        self._alarm = Alarm(agenda, self._ring)
+        self._alarm = Alarm(agenda, self._on_alarm)
         self._sockets = udp.open(host, program.sockets, self)
         self._send = self._sockets.send
         self.group_beginning = program.sockets.group_beginning
@@ -119,7 +119,7 @@ class ProgramAtWork:
         if self._sockets.is_open:
             self._carry_out(self._program.refused(error, self._moments.now()))
 
-    def _ring(self) -> None:
+    def _on_alarm(self) -> None:
         if not self._sockets.is_open or self._due_s is None:
             return
         if self._moments.is_due(self._due_s):

@@ -73,6 +73,6 @@ class Trail:
             end.carry(frame)
             if end.far is None or end.impairments or not end.up or end.far.heeds(frame):
                 return
-        known = tuple(one for one in renewals if one is not None)
+        known = tuple(renewal for renewal in renewals if renewal is not None)
         if len(known) == len(renewals):
             self._renewals, self._changes = known, agenda.changes

@@ -38,11 +38,11 @@ from multicast_harness.scenario.profiles import DataPlane
 if TYPE_CHECKING:
     from multicast_harness.engine.model.probes import Probes
 
-_SETTLES_IN_REAL_S = 0.03
+_SETTLE_REAL_S = 0.03
 """The settling time of a lab on an idle host, in real seconds."""
-_SETTLES_AT_MOST_S = 5.0
+_MAX_SETTLE_S = 5.0
 """The upper limit for the settling time, in scenario seconds."""
-_QUERIED_WITHIN_S = 1000.0
+_FIRST_QUERY_TIMEOUT_S = 1000.0
 """The maximum time that a host's querier may listen before sending its first query."""
 _ARRIVAL_LIMIT_REAL_S = 2.0
 """How long a lab waits for delayed frames after the scenario has ended."""
@@ -68,14 +68,14 @@ class World:
         self._emit = emit
         self._agenda = Agenda()
         self._doubts: dict[tuple[int, bool, ByProtocol[HostConfig], bool], bool] = {}
-        with _without_collector():
+        with _gc_disabled():
             self.network = Network(plan, self._agenda, emit, hosts_speed)
         self._timeline = Timeline(plan, self.network, self.network, emit)
         self._tools = None if not plan.tools else self._make_tools()
 
     def run(self) -> None:
         """Settle the network, then execute and record the timeline."""
-        with _without_collector():
+        with _gc_disabled():
             self._emit(Phase(name="settle", real_s=0.0))
             self._settle()
             self._emit(Phase(name="run", real_s=0.0))
@@ -103,11 +103,11 @@ class World:
         agenda, plan, network = self._agenda, self._plan, self.network
         carriers = plan.carriers
         if carriers:  # the overlay must exist before any querier starts on it
-            self._switch_on(carriers)
+            self._start_switches(carriers)
             self._start_queriers(carriers)
             self._join_vxlans()
-        others = frozenset(one.name for one in plan.switches) - carriers
-        self._switch_on(others)
+        others = frozenset(switch.name for switch in plan.switches) - carriers
+        self._start_switches(others)
         if self._apart_s:
             self._join_own_groups()
         self._start_queriers(others)
@@ -129,8 +129,8 @@ class World:
             network.join(host.name, stream)
             agenda.run_until(agenda.now)
         if not self._settles_in_s:  # otherwise the lab's settling time is known
-            agenda.run_until(joined_s + min(_SETTLES_IN_REAL_S * plan.speed, _SETTLES_AT_MOST_S))
-            self._give_time_to(joins, joined_s)
+            agenda.run_until(joined_s + min(_SETTLE_REAL_S * plan.speed, _MAX_SETTLE_S))
+            self._wait_for_uncertain_joins(joins, joined_s)
         agenda.run_until(self._settles_in_s)
         network.keep_reports_from_nodes(False)
         agenda.zero_s = agenda.now
@@ -151,16 +151,16 @@ class World:
                 self.network.join(host, self._plan.stream(vxlan.stream))
                 self._agenda.run_until(self._agenda.now)
 
-    def _switch_on(self, names: frozenset[str]) -> None:
+    def _start_switches(self, names: frozenset[str]) -> None:
         """Start the switches, queriers last, so that every switch receives the first query.
 
         A Linux bridge sends its first query on the next kernel tick, unless it happens to receive another
         query before then.
         """
         agenda = self._agenda
-        switches = [one for one in self._plan.switches if one.name in names]
-        queriers = [one for one in switches if igmp_querier(one) is not None]
-        quiet = [one for one in switches if one not in queriers]
+        switches = [switch for switch in self._plan.switches if switch.name in names]
+        queriers = [switch for switch in switches if igmp_querier(switch) is not None]
+        quiet = [switch for switch in switches if switch not in queriers]
         for switch in (*quiet, *in_order_of_querying(queriers)):
             asks_late = switch in queriers and switch.data_plane is DataPlane.LINUX_BRIDGE
             if asks_late and self._apart_s:
@@ -192,11 +192,11 @@ class World:
         agenda.run_until(agenda.now)
         while not all(host.is_settled(dialect) for host, dialect in on):
             next_s = agenda.next_s()
-            if next_s is None or next_s > _QUERIED_WITHIN_S:
+            if next_s is None or next_s > _FIRST_QUERY_TIMEOUT_S:
                 return
             agenda.run_until(next_s)
 
-    def _give_time_to(self, joins: list[tuple[PlanHost, PlanStream]], joined_s: float) -> None:
+    def _wait_for_uncertain_joins(self, joins: list[tuple[PlanHost, PlanStream]], joined_s: float) -> None:
         """Wait as long as a lab would for hosts whose reports might not get through."""
         groups = groups_in(self._plan)
         places = {host.name: self._plan.place_of(host) for host, _ in joins}
@@ -229,7 +229,7 @@ class World:
         if key not in self._doubts:
             groups = groups_in(self._plan)
             found = (learning(switch, host, stream, groups) for switch in self._plan.switches)
-            self._doubts[key] = any(one is LearningChance.POSSIBLE for one in found)
+            self._doubts[key] = any(likelihood is LearningChance.POSSIBLE for likelihood in found)
         return self._doubts[key]
 
     # --- the timeline -------------------------------------------------------------------------------------
@@ -242,7 +242,7 @@ class World:
         network.flows.start(zero_s)
         for host in plan.asked_hosts:
             network.hosts[host].records_queries = True
-        for actions in _together(plan.actions):
+        for actions in _group_simultaneous(plan.actions):
             agenda.at(zero_s + actions[0].at_s, partial(self._act, actions))
         if self._tools is not None:
             self._tools.start(zero_s)
@@ -260,7 +260,7 @@ class World:
             self._timeline.carry_out(action)
 
 
-def _together(actions: Iterable[Action]) -> Iterator[tuple[Action, ...]]:
+def _group_simultaneous(actions: Iterable[Action]) -> Iterator[tuple[Action, ...]]:
     """Yield steps individually, but group simultaneous topology change notifications.
 
     On a real link, frames take time to travel, so the resulting queries and reports arrive only after every
@@ -276,7 +276,7 @@ def _together(actions: Iterable[Action]) -> Iterator[tuple[Action, ...]]:
 
 
 @contextmanager
-def _without_collector() -> Iterator[None]:
+def _gc_disabled() -> Iterator[None]:
     """Disable the cyclic garbage collector.
 
     State machines create no cycles, and in a large network the collector spends a third of the run time

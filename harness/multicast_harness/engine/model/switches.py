@@ -26,7 +26,7 @@ from multicast_harness.plan.types.model import PlanSwitch
 
 Changing = Callable[[Dialect, Address | None], None]
 """A callback invoked before forwarding changes for one group, or for the whole family if it is None."""
-_CROWD = 4
+_MIN_BATCH_PORTS = 4
 """The minimum number of egress ports for which a frame is delivered in one batch."""
 TowardsHost = Callable[[str, str], CableEnd | None]
 """Returns the link end on which a switch (first argument) sends unicast to a host (second argument)."""
@@ -87,7 +87,7 @@ class Switch(SnoopingDriver):
         """Return whether such datagrams may exceed a port's limit, and so need individual simulation."""
         return self.controls_storms and FrameKind.MULTICAST in kind.kinds
 
-    def _takes_in(self, port: str, kind: DatagramType) -> bool:
+    def _admits(self, port: str, kind: DatagramType) -> bool:
         """Return whether storm control admits a datagram. Every fragment counts and must be admitted."""
         budget = self._budgets.get(port) if FrameKind.MULTICAST in kind.kinds else None
         if budget is None:
@@ -123,11 +123,11 @@ class Switch(SnoopingDriver):
         if not asks_everybody(frame):
             self._agenda.changes += 1
         sends = self._receive(port, frame, self._agenda.now)
-        self._finish(() if self._sends_to_crowd(port, frame, sends) else sends)
+        self._finish(() if self._forward_as_batch(port, frame, sends) else sends)
 
-    def _sends_to_crowd(self, port: str, frame: bytes, sends: list[Send]) -> bool:
+    def _forward_as_batch(self, port: str, frame: bytes, sends: list[Send]) -> bool:
         """Try to forward a query to all egress ports in one batch, and return whether that was done."""
-        if len(sends) < _CROWD or any(send.frame is not frame for send in sends):
+        if len(sends) < _MIN_BATCH_PORTS or any(send.frame is not frame for send in sends):
             return False
         now = (port, len(sends), self._agenda.changes)
         if now != self._crowd_of:
@@ -171,12 +171,12 @@ class Switch(SnoopingDriver):
             if end is not None:
                 end.carry_data(datagram)
             return
-        if not self._takes_in(port, datagram.kind):
+        if not self._admits(port, datagram.kind):
             return
-        for end in self._ways(port, datagram.kind):
+        for end in self._egress_ends(port, datagram.kind):
             end.carry_data(datagram)
 
-    def _ways(self, port: str, kind: DatagramType) -> tuple[CableEnd, ...]:
+    def _egress_ends(self, port: str, kind: DatagramType) -> tuple[CableEnd, ...]:
         """Return the egress link ends for such datagrams, cached until the next change."""
         if self._ways_since != self._agenda.changes:
             self._ways_since = self._agenda.changes

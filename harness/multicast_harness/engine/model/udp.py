@@ -55,7 +55,7 @@ class _ProgramDatagram(Datagram):
 
 
 @dataclass(slots=True, kw_only=True)
-class _Refusal(Datagram):
+class _PortUnreachable(Datagram):
     """An individually simulated ICMP error, which reports that nothing listens at the path's destination."""
 
     path: DatagramPath
@@ -153,7 +153,7 @@ class Udp:
     def send(self, path: DatagramPath, payload: bytes) -> None:
         """Send a datagram immediately."""
         if path.version != self._flows.version:
-            self._explore(path)
+            self._trace(path)
         if path.takers is not None:
             path.takers.hand(payload, path.sender, path.kind.hops)
             return
@@ -164,7 +164,7 @@ class Udp:
             to = path.target.name if path.target is not None else ""
             sender.end.carry_data(_ProgramDatagram(kind=path.kind, to=to, path=path, payload=payload))
 
-    def _explore(self, path: DatagramPath) -> None:
+    def _trace(self, path: DatagramPath) -> None:
         """Trace a path through the current network and update its cached results."""
         path.version = self._flows.version
         path.takers_at.clear()
@@ -178,7 +178,7 @@ class Udp:
         guarded = not path.stays_here and any(host.is_guarded for host in path.hosts)
         if path.alone or guarded or path.changed:
             return
-        found = [self._takers(host, path.to, path.sender, to_many=path.to_many) for host in path.hosts]
+        found = [self._recipients(host, path.to, path.sender, to_many=path.to_many) for host in path.hosts]
         if path.to_many or all(found):
             path.takers = Takers(taker for takers in found for taker in takers)
 
@@ -209,11 +209,11 @@ class Udp:
         """Handle an individually simulated datagram that arrives at a host."""
         if isinstance(datagram, _ProgramDatagram):
             if datagram.path.version != self._flows.version:
-                self._explore(datagram.path)
+                self._trace(datagram.path)
             if datagram.kind is not datagram.path.kind:
                 datagram.path.changed[host.name] = datagram.kind
             self._arrive(host, datagram.path, datagram.payload)
-        elif isinstance(datagram, _Refusal):
+        elif isinstance(datagram, _PortUnreachable):
             self._refused(datagram.path)
 
     def of_stream(self, host: Host, datagram: StreamDatagram) -> None:
@@ -224,7 +224,7 @@ class Udp:
             return
         sender = Endpoint(address=kind.source, port=kind.source_port)
         to = Endpoint(address=kind.group, port=kind.port)
-        takers = Takers(self._takers(host, to, sender, to_many=True))
+        takers = Takers(self._recipients(host, to, sender, to_many=True))
         if takers:
             stream = self._streams[datagram.stream]
             payload = bytearray(stream.size)
@@ -237,14 +237,14 @@ class Udp:
             return
         takers = path.takers_at.get(host.name)
         if takers is None:
-            takers = Takers(self._takers(host, path.to, path.sender, to_many=path.to_many))
+            takers = Takers(self._recipients(host, path.to, path.sender, to_many=path.to_many))
             path.takers_at[host.name] = takers
         if takers:
             takers.hand(payload, path.sender, path.kind_at(host.name).hops)
         elif not path.to_many:
             self._refuse(host, path)
 
-    def _takers(self, host: Host, to: Endpoint, sender: Endpoint, *, to_many: bool) -> tuple[Taker, ...]:
+    def _recipients(self, host: Host, to: Endpoint, sender: Endpoint, *, to_many: bool) -> tuple[Taker, ...]:
         """Return the recipients of a datagram on a host: one for unicast, otherwise all that match."""
         found: list[Taker] = []
         for sockets in self._open.get(host.name, ()):
@@ -308,7 +308,7 @@ class Udp:
         if first is None or host.end is None:
             return
         if any(end.chancy(kind) for end in self._flows.impaired):
-            host.end.carry_data(_Refusal(kind=kind, to=sender.name, path=path))
+            host.end.carry_data(_PortUnreachable(kind=kind, to=sender.name, path=path))
         elif self._flows.paths.gets_to(kind, first[0].name, sender.name):
             self._refused(path)
 

@@ -36,13 +36,13 @@ from multicast_harness.plan.types.model import Action, Plan
 _QUIET_S = 0.002
 _ARRIVAL_LIMIT_S = 2.0
 """How long to wait for delayed frames after the scenario has ended. Later frames count as lost."""
-_OCTETS_AT_ONCE = 1 << 16
+_READ_SIZE = 1 << 16
 _SETTLE_LIMIT_S = 10.0
 _SETTLES_IN_S = 0.03
 """The settling time on an idle host, excluding the hosts' response times."""
-_LATE_WORTH_TELLING_S = 0.02
+_LATE_REAL_S = 0.02
 """Lateness is reported if it exceeds this many real seconds."""
-_CUSTOMERS_LATE_S = 0.5
+_LATE_SCENARIO_S = 0.5
 """Lateness is also reported if it exceeds this many scenario seconds. Less cannot affect a verdict."""
 
 
@@ -64,9 +64,9 @@ class Lab:
         self._devices = Devices(plan, self._loop, self._clock, emit, wiring)
         devices = self._devices
         self._deliveries = Deliveries(plan)
-        told = emit if options.keep is None else self._deliveries.tee(emit)
+        sink = emit if options.keep is None else self._deliveries.tee(emit)
         self._traffic = Traffic(
-            plan, self._loop, self._clock, told, devices.enter_host, devices.change_membership
+            plan, self._loop, self._clock, sink, devices.enter_host, devices.change_membership
         )
         self._joining = Joining(plan, devices, self._traffic, self._loop, self._clock, emit)
         self._tools = Probes(plan, self._loop, self._clock, emit, devices)
@@ -117,7 +117,7 @@ class Lab:
         if carriers:  # the overlay must exist before any querier starts on it
             self._devices.start(carriers)
             self._joining.join_vxlans()
-        self._devices.start(frozenset(one.name for one in self._plan.switches) - carriers)
+        self._devices.start(frozenset(switch.name for switch in self._plan.switches) - carriers)
         self._devices.announce_over_vxlans()
         self._loop.wait_for(self._devices.queriers_heard, _SETTLE_LIMIT_S, self._devices.unheard)
         # Let the first queries propagate before any join, so that the set of responders is deterministic.
@@ -151,7 +151,7 @@ class Lab:
         self._loop.run_until(self._clock.real(self._plan.duration_s))
         self._tools.finish()
         self._devices.catch_up()
-        self._let_arrive()
+        self._drain_frames()
 
     def rest(self) -> None:
         """Leave the network in its state at time 0, without sending traffic or executing steps."""
@@ -184,7 +184,7 @@ class Lab:
     def _act(self, action: Action) -> None:
         self._timeline.carry_out(action, late_s=max(0.0, self._clock.now() - action.at_s))
 
-    def _let_arrive(self) -> None:
+    def _drain_frames(self) -> None:
         """Process the last frames, which may still be in link queues or kernel queues."""
         end_s = self._loop.now() + _ARRIVAL_LIMIT_S
         while self._loop.poll(0.005):
@@ -212,7 +212,7 @@ class Lab:
         if drops > self._backlog_drops:
             lost, self._backlog_drops = drops - self._backlog_drops, drops
             self._emit(Impaired(at_s=self._clock.now(), what="backlog", count=lost))
-        if self._loop.worst_late_s > min(_LATE_WORTH_TELLING_S, _CUSTOMERS_LATE_S / self._clock.speed):
+        if self._loop.worst_late_s > min(_LATE_REAL_S, _LATE_SCENARIO_S / self._clock.speed):
             late_s, self._loop.worst_late_s = self._loop.worst_late_s, 0.0
             self._emit(
                 Impaired(at_s=self._clock.now(), what="late", late_s=round(late_s * self._clock.speed, 3))
@@ -220,7 +220,7 @@ class Lab:
 
     def _dropped(self) -> int:
         """Return the host-wide number of frames dropped by the kernel's per-CPU queues since boot."""
-        told = b""
-        while part := os.pread(self._softnet, _OCTETS_AT_ONCE, len(told)):  # each read returns one page
-            told += part
-        return sum(int(line.split()[1], 16) for line in told.splitlines())
+        content = b""
+        while part := os.pread(self._softnet, _READ_SIZE, len(content)):  # each read returns one page
+            content += part
+        return sum(int(line.split()[1], 16) for line in content.splitlines())

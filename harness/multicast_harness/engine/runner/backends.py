@@ -26,7 +26,7 @@ _FACTORIES: dict[str, str | Factory] = {
 }
 _LINUX_ONLY = frozenset({"netns", "mininet", VIRTUAL})
 
-_HEAVY: dict[str, str] = {
+_PRELOADED_MODULES: dict[str, str] = {
     "netns": "multicast_harness.engine.netns.lab",
     "mininet": "multicast_harness.engine.netns.lab",
     MODEL: "multicast_harness.engine.model.simulation",
@@ -99,8 +99,8 @@ def preload(name: str) -> None:
     Objects that exist at this point live until exit. They are frozen so that the garbage collector skips
     them, both here and in every lab.
     """
-    if name in _HEAVY and _HEAVY[name] not in sys.modules:
-        import_module(_HEAVY[name])
+    if name in _PRELOADED_MODULES and _PRELOADED_MODULES[name] not in sys.modules:
+        import_module(_PRELOADED_MODULES[name])
         gc.freeze()
     gc.enable()
 

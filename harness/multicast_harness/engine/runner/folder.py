@@ -25,10 +25,10 @@ PLAN = "plan.json"
 RECORDS = "run.jsonl"
 SOURCE = "scenario-as-run.yaml"
 """Deliberately not named like a scenario file, so that it is not collected as one."""
-_LONGEST_VERSION = 80
+_MAX_VERSION_LENGTH = 80
 """Keeps folder names within 255 bytes (NAME_MAX in linux/limits.h)."""
 _ATTEMPTS = 1000
-_GONE = ".gone-"
+_TRASH_PREFIX = ".gone-"
 _UNPORTABLE = re.compile(r'[<>:"/\\|?*\x00-\x1f]')
 """The characters that Windows rejects in a name. They include all that GitHub's artifact upload rejects."""
 _RESERVED_START = re.compile(r"(?i)^(?=(?:con|prn|aux|nul|com[0-9]|lpt[0-9])?\.)")
@@ -92,7 +92,7 @@ def name_of(plan: Plan, backend: str) -> str:
     If the backend names a kernel by its path, the name includes the last two components of that path.
     """
     kind, colon, version = backend.partition(":")
-    kernel = "-".join(version.split("/")[-2:])[-_LONGEST_VERSION:]
+    kernel = "-".join(version.split("/")[-2:])[-_MAX_VERSION_LENGTH:]
     name = f"{plan.name.replace('::', '-')}-{kind}{colon}{kernel}-{plan.seed}"
     return _RESERVED_START.sub("_", _UNPORTABLE.sub("-", name))
 
@@ -110,7 +110,7 @@ def claim(parent: Path, name: str, origin: str = "") -> RunFolder:
     """
     try:
         parent.mkdir(parents=True, exist_ok=True)
-        for left in parent.glob(f"{_GONE}*"):  # left by a process killed during removal
+        for left in parent.glob(f"{_TRASH_PREFIX}*"):  # left by a process killed during removal
             shutil.rmtree(left, ignore_errors=True)
         for number in range(1, _ATTEMPTS):
             path = parent / (name if number == 1 else f"{name}-{number}")
@@ -135,7 +135,7 @@ def _replace(path: Path, origin: str) -> int | None:
         try:
             if origin and plan_file.origin(path / PLAN) not in ("", origin):
                 return None
-            gone = path.with_name(f"{_GONE}{os.getpid()}-{path.name}")
+            gone = path.with_name(f"{_TRASH_PREFIX}{os.getpid()}-{path.name}")
             path.rename(gone)
             shutil.rmtree(gone, ignore_errors=True)
         finally:

@@ -32,7 +32,7 @@ def problem(plan: Plan, refusal: str) -> Problem:
     places = [_at(part, "speed") for part in written]
     if isinstance(refusal, Refusal) and refusal.setting:
         found = (place for part in written for place in _settings(part, refusal))
-        places = [*(place for place in found if _says(place, refusal.value_s)), *places]
+        places = [*(place for place in found if _has_duration(place, refusal.value_s)), *places]
     for place in places:
         if place is not None:
             return place.where.problem(str(refusal))
@@ -58,7 +58,7 @@ def _settings(part: source.Node | None, refusal: Refusal) -> Iterator[source.Nod
             yield _at(step, "set", *refusal.setting)
 
 
-def _says(place: source.Node | None, value_s: float) -> bool:
+def _has_duration(place: source.Node | None, value_s: float) -> bool:
     """Return whether the node is a scalar that specifies this duration."""
     try:
         return isinstance(place, source.Scalar) and duration.parse(place.value) == value_s

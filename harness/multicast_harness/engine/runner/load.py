@@ -108,7 +108,7 @@ def deliveries_a_second(plan: Plan) -> float:
 def messages_a_second(plan: Plan) -> float:
     """Return the number of messages that the nodes of the plan's rings receive per real second."""
     rings = (tool for tool in plan.tools if isinstance(tool, PlanCorosync))
-    return sum(len(one.hosts) * (len(one.hosts) - 1) * plan.speed / one.period_s for one in rings)
+    return sum(len(ring.hosts) * (len(ring.hosts) - 1) * plan.speed / ring.period_s for ring in rings)
 
 
 def weight(plan: Plan, backend: str = "") -> int:

@@ -26,7 +26,7 @@ from multicast_harness.net.sockets.system_calls import memfd_create
 from multicast_harness.plan.live_steps import LiveScenario
 from multicast_harness.plan.types.model import Plan
 
-_LOOKS_EVERY_S = 1.0
+_POLL_INTERVAL_S = 1.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -57,12 +57,12 @@ class Standing:
                 select.select([self._worker.pidfd], [], [])
                 break
             self._worker.interrupt()
-        told = [event.outcome for event in self._worker.events() if isinstance(event, Finished)]
+        outcomes = [event.outcome for event in self._worker.events() if isinstance(event, Finished)]
         broken = _reap(self._worker, self._log, "")
-        if not told:
+        if not outcomes:
             raise broken
-        if told[0].error is not None:
-            raise told[0].error
+        if outcomes[0].error is not None:
+            raise outcomes[0].error
 
 
 def begin(request: LabRequest, listen: Listen) -> Standing:
@@ -84,7 +84,7 @@ def begin(request: LabRequest, listen: Listen) -> Standing:
         lab = _lab(plan, backend, keep, attached=request.attached)
         worker = Worker(lab, Path(f"/proc/self/fd/{log}"), plan, name, needs=(address.fileno(),))
         address.close()
-        _wait_until_held(worker, plan, listen, log)
+        _wait_until_ready(worker, plan, listen, log)
     except BaseException:
         os.close(log)
         raise
@@ -118,7 +118,7 @@ def _lab(plan: Plan, backend: Backend, keep: Keep, *, attached: bool) -> Lab:
     return run
 
 
-def _wait_until_held(worker: Worker, plan: Plan, listen: Listen, log: int) -> None:
+def _wait_until_ready(worker: Worker, plan: Plan, listen: Listen, log: int) -> None:
     end_s = time.monotonic() + GRACE_S + GRACE_A_HOST_S * len(plan.hosts)
     poll = select.poll()
     poll.register(worker.pipe, select.POLLIN)
@@ -127,7 +127,7 @@ def _wait_until_held(worker: Worker, plan: Plan, listen: Listen, log: int) -> No
     interrupted = False
     while True:
         try:
-            poll.poll(_LOOKS_EVERY_S * 1000)
+            poll.poll(_POLL_INTERVAL_S * 1000)
             if time.monotonic() > end_s:
                 error = error or LabError(f"timed out after {GRACE_S:.0f} s while building the lab")
                 worker.kill()
@@ -152,5 +152,5 @@ def _wait_until_held(worker: Worker, plan: Plan, listen: Listen, log: int) -> No
 def _reap(worker: Worker, log: int, when: str) -> LabError:
     """Reap a lab process, and return the error to raise if it ended without reporting a reason."""
     how = worker.reap()
-    said = os.pread(log, 1 << 16, 0).decode(errors="replace").strip()
-    return LabError(f"the lab process {how}{when}\n{said}".strip())
+    output = os.pread(log, 1 << 16, 0).decode(errors="replace").strip()
+    return LabError(f"the lab process {how}{when}\n{output}".strip())

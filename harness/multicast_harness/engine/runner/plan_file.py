@@ -35,7 +35,7 @@ _FORMER_NAMES = {"Where": "Origin"}
 """Former class names that may appear in run folders of format 1."""
 
 _ORIGIN = "origin"
-_LONGEST_ORIGIN = 8192
+_MAX_ORIGIN_LENGTH = 8192
 """Twice the maximum path length."""
 
 
@@ -52,7 +52,7 @@ def origin(path: Path) -> str:
     """Return the origin of a plan file without reading the whole file, or an empty string if it has none."""
     try:
         with path.open(encoding="utf-8") as file:
-            head = file.read(_LONGEST_ORIGIN)
+            head = file.read(_MAX_ORIGIN_LENGTH)
         before, found, rest = head.partition(f'{{"{_ORIGIN}": ')
         return str(json.JSONDecoder().raw_decode(rest)[0]) if found and not before else ""
     except (OSError, ValueError):

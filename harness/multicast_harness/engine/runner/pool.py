@@ -102,7 +102,7 @@ class Pool:
         If ``alone`` is true, no other lab runs at the same time.
         """
         self._enqueue(key, request, alone=alone)
-        self._start_what_fits(None)
+        self._start_queued(None)
 
     def wait(self, key: str) -> Outcome:
         """Process events until the run has ended, and return its outcome. May be called repeatedly."""
@@ -115,7 +115,7 @@ class Pool:
         if key not in self._finished:
             if key not in self._running and all(job.key != key for job in self._queue):
                 raise KeyError(key)
-            self._start_what_fits(key)
+            self._start_queued(key)
             self._pump(timeout_s)
         return self._finished.get(key)
 
@@ -157,7 +157,7 @@ class Pool:
     def _enqueue(
         self, key: str, request: RunRequest, *, alone: bool, spoilt: tuple[Outcome, ...] = ()
     ) -> None:
-        computes = _computes(request.backend)
+        computes = _is_cpu_bound(request.backend)
         if computes and not (request.hold or request.hold_failed):  # persistent labs use the file's speed
             request = replace(request, plan=replace(request.plan, speed=1.0))
         plan = request.plan
@@ -175,18 +175,18 @@ class Pool:
         self._queue.sort(key=lambda job: (job.alone, bool(job.spoilt), -job.expected_s))
         self._listen(Queued(key=job.key, alone=job.alone))
 
-    def _start_what_fits(self, urgent: str | None) -> None:
+    def _start_queued(self, urgent: str | None) -> None:
         """Start queued labs while there is capacity, beginning with ``urgent``, the run being awaited."""
         while self._queue:
             together = [job for job in self._queue if not job.alone]
             job = next((job for job in together if job.key == urgent), (together or self._queue)[0])
-            if not self._has_room(job):
+            if not self._has_capacity(job):
                 return
             with signals_held():  # an interrupt must find each run either queued or running
                 self._queue.remove(job)
                 self._start(job)
 
-    def _has_room(self, job: _Job) -> bool:
+    def _has_capacity(self, job: _Job) -> bool:
         if not self._running:
             return True
         if job.alone or any(running.job.alone for running in self._running.values()):
@@ -260,7 +260,7 @@ class Pool:
                     self._read(running)
                     self._reap(running)
         for running in self._running.values():
-            self._hurry(running)
+            self._enforce_timeouts(running)
 
     def _read(self, running: _Running) -> None:
         for event in running.worker.events():
@@ -271,11 +271,11 @@ class Pool:
             if isinstance(event, Entered):
                 running.phase = event.phase
             if isinstance(event, Held) and running.job.request.hold_failed:
-                self._leave(running, event)
+                self._leave_running(running, event)
                 return
             self._listen(event)
 
-    def _leave(self, running: _Running, event: Held) -> None:
+    def _leave_running(self, running: _Running, event: Held) -> None:
         """Leave the first failed lab running. Later ones are stopped so as not to obstruct other runs."""
         if self._left or not event.lab:
             self._interrupt(running, "")
@@ -303,12 +303,12 @@ class Pool:
         ending = worker.reap()
         outcome = running.outcome
         if outcome is None:
-            outcome = _lost(running, ending)
+            outcome = _crash_outcome(running, ending)
         if running.reason:
             outcome = replace(outcome, error=LabError(running.reason), interrupted=False, status=None)
-        self._take(running.job, outcome)
+        self._finish_or_retry(running.job, outcome)
 
-    def _hurry(self, running: _Running) -> None:
+    def _enforce_timeouts(self, running: _Running) -> None:
         """Interrupt a lab that has timed out, and kill one whose teardown has timed out.
 
         The duration of a CPU-bound run depends on host load, so its timeout counts from its last event.
@@ -343,7 +343,7 @@ class Pool:
 
     # --- ending -------------------------------------------------------------------------------------------
 
-    def _take(self, job: _Job, outcome: Outcome) -> None:
+    def _finish_or_retry(self, job: _Job, outcome: Outcome) -> None:
         """Finish a run with this outcome, or queue a retry if host load invalidated it."""
         again = self._repeats and not self._closing
         request = again_if_spoilt(job.request, outcome, job.spoilt) if again else None
@@ -360,7 +360,7 @@ class Pool:
         self._listen(event)
 
 
-def _computes(backend: str) -> bool:
+def _is_cpu_bound(backend: str) -> bool:
     """Return whether a backend's runs are CPU-bound rather than paced by the clock."""
     try:
         return getattr(create(backend), "computes", False)
@@ -372,7 +372,7 @@ def _interrupted(job: _Job) -> Outcome:
     return Outcome(plan=job.request.plan, backend=job.request.backend, interrupted=True)
 
 
-def _lost(running: _Running, ending: str) -> Outcome:
+def _crash_outcome(running: _Running, ending: str) -> Outcome:
     """Build an outcome for a lab process that ended without one. The error quotes the end of its log."""
     request = running.job.request
     if running.interrupted_s is not None and not running.reason:

@@ -168,7 +168,7 @@ class Watch:
             error=error,
             interrupted=interrupted,
             impairments=impairments(self._impaired, plan.speed),
-            lost=any(one.count for one in self._impaired),
+            lost=any(record.count for record in self._impaired),
             remarks=tuple(self._remarks),
         )
 
@@ -191,7 +191,7 @@ def impairments(records: Iterable[Impaired], speed: float) -> str:
         late_s = max(late_s, record.late_s / speed)
         if record.count:
             dropped[record.what] += record.count
-    words = [f"dropped {count} frames ({what})" for what, count in sorted(dropped.items())]
+    words = [f"dropped {count} frames ({place})" for place, count in sorted(dropped.items())]
     if late_s:
         words.append(f"had scheduling delays of up to {taken(late_s)}")
     return f"this host {' and '.join(words)}" if words else ""

@@ -33,7 +33,7 @@ def compare_by_draws(
         return compare(plan, drawn, seen) if model_leads else compare(plan, seen, drawn)
 
     first = against(tuple(model))
-    if not _may_be_luck(first):
+    if not _may_be_random(first):
         return first
     for seed in range(plan.seed + 1, plan.seed + 1 + DRAWS):
         again = against(predict(replace(plan, seed=seed), backend=name).records)
@@ -46,6 +46,6 @@ def compare_by_draws(
     return first
 
 
-def _may_be_luck(found: Comparison) -> bool:
+def _may_be_random(found: Comparison) -> bool:
     subjects = {difference.subject for difference in found.differences}
     return bool(subjects) and not found.quirk and DifferenceKind.VERDICT not in subjects

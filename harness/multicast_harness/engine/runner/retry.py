@@ -43,18 +43,18 @@ def again_if_spoilt(
         if not earlier or outcome.error is None or outcome.interrupted:
             return None
         first = earlier[0]  # the virtual kernel does not work here; fall back to real time
-        return _alone(replace(request, plan=first.plan, backend=first.backend, suffix=""), 0)
-    in_real_time = sum(one.backend != VIRTUAL for one in earlier)
-    if not _is_to_be_repeated(request, outcome, in_real_time):
+        return _exclusive_retry(replace(request, plan=first.plan, backend=first.backend, suffix=""), 0)
+    in_real_time = sum(attempt.backend != VIRTUAL for attempt in earlier)
+    if not _should_retry(request, outcome, in_real_time):
         return None
-    return (None if earlier else _in_virtual_time(request)) or _alone(request, in_real_time)
+    return (None if earlier else _in_virtual_time(request)) or _exclusive_retry(request, in_real_time)
 
 
 def is_final(request: RunRequest, outcome: Outcome) -> bool:
     """Return whether an outcome is final, meaning that the run will not be retried."""
     _, alone, number = request.suffix.partition("-alone")
     earlier = int(number.removeprefix("-") or 1) if alone else 0
-    return not _is_to_be_repeated(request, outcome, earlier)
+    return not _should_retry(request, outcome, earlier)
 
 
 def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
@@ -65,7 +65,9 @@ def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
     if last.backend == VIRTUAL:
         return f"retried in virtual time because {why} during the first run{seen}"
     broken = "".join(
-        f"; a retry in virtual time failed: {one.error}" for one in spoilt if one.backend == VIRTUAL
+        f"; a retry in virtual time failed: {attempt.error}"
+        for attempt in spoilt
+        if attempt.backend == VIRTUAL
     )
     count = len(spoilt) - bool(broken)
     times = "" if count == 1 else f" {count} times"
@@ -83,13 +85,13 @@ def spoilt_by(outcome: Outcome) -> str:
     return outcome.impairments or (outcome.other.impairments if outcome.other is not None else "")
 
 
-def _is_to_be_repeated(request: RunRequest, outcome: Outcome, earlier: int) -> bool:
-    if earlier >= MOST_REPETITIONS or request.hold or outcome.interrupted or not _is_spoilt(outcome):
+def _should_retry(request: RunRequest, outcome: Outcome, earlier: int) -> bool:
+    if earlier >= MOST_REPETITIONS or request.hold or outcome.interrupted or not _may_depend_on_load(outcome):
         return False
     return not earlier or bool(spoilt_by(outcome))  # otherwise the host is not the cause
 
 
-def _is_spoilt(outcome: Outcome) -> bool:
+def _may_depend_on_load(outcome: Outcome) -> bool:
     """Return whether host load may have determined the result of a run."""
     comparison = outcome.comparison
     if comparison is not None and comparison.agreement is Agreement.INCONCLUSIVE:
@@ -108,7 +110,7 @@ def _in_virtual_time(request: RunRequest) -> RunRequest | None:
     run in real time.
     """
     plan = replace(request.plan, speed=1.0)
-    if request.backend != DEFAULT or request.hold_failed or _is_much(plan):
+    if request.backend != DEFAULT or request.hold_failed or _is_expensive(plan):
         return None
     backend = create(VIRTUAL)
     try:
@@ -119,13 +121,13 @@ def _in_virtual_time(request: RunRequest) -> RunRequest | None:
     return None if backend.refusals(plan) else replace(request, plan=plan, backend=VIRTUAL, suffix="-again")
 
 
-def _is_much(plan: Plan) -> bool:
+def _is_expensive(plan: Plan) -> bool:
     """Return whether a plan is expensive in virtual time. The real corosync is, because it busy-waits."""
     waits = any(isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM for tool in plan.tools)
     return waits or load.deliveries_a_second(plan) * plan.duration_s > COMPUTED_DELIVERIES
 
 
-def _alone(request: RunRequest, earlier: int) -> RunRequest:
+def _exclusive_retry(request: RunRequest, earlier: int) -> RunRequest:
     number = "" if earlier == 0 else f"-{earlier + 1}"
     suffix = f"{request.suffix.partition('-alone')[0]}-alone{number}"
     return replace(request, plan=_slower(request.plan), suffix=suffix)

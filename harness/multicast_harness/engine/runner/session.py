@@ -131,7 +131,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
     try:
         with Recorder(folder.records) as recorder, Transcripts(recorder, folder.path, plan) as keeper:
             # The records file exists first, so reports notice this run even if its plan cannot be written.
-            _keep_what_runs(plan, folder)
+            _save_plan_and_scenario(plan, folder)
             watch = Watch(
                 plan,
                 backend,
@@ -156,7 +156,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
     return watch.outcome(error), keeper.records
 
 
-def _keep_what_runs(plan: Plan, folder: RunFolder) -> None:
+def _save_plan_and_scenario(plan: Plan, folder: RunFolder) -> None:
     """Write the plan and a copy of its scenario file to the run folder. Raises HostError."""
     at = folder.plan
     try:

@@ -80,8 +80,8 @@ def judged(plan: Plan, folder: Path) -> Finished:
         status=overall(verdicts),
         folder=folder,
         real_s=ended.real_s if ended else 0.0,
-        impairments=impairments([one for one in records if isinstance(one, Impaired)], plan.speed),
-        remarks=(*_unfinished(records), *(one.text for one in records if isinstance(one, Remark))),
+        impairments=impairments([record for record in records if isinstance(record, Impaired)], plan.speed),
+        remarks=(*_unfinished(records), *(record.text for record in records if isinstance(record, Remark))),
     )
     return Finished(outcome=outcome, records=records)
 

@@ -42,7 +42,7 @@ _HEADER = struct.Struct("!I")
 _CRASHED = 70
 """EX_SOFTWARE from sysexits.h: the child hit an internal error. The traceback is in the lab's log."""
 _READ_SIZE = 1 << 16
-_RARELY = 1000
+_FULL_GC_THRESHOLD = 1000
 """Threshold for full garbage collections, which walk all records and would delay a lab. The default is 10."""
 
 
@@ -199,7 +199,7 @@ def die_with_parent(parent: int) -> None:
         os._exit(_CRASHED)
 
 
-def _let_go_of_all_but(kept: tuple[int, ...]) -> None:
+def _release_descriptors(kept: tuple[int, ...]) -> None:
     """Release all inherited descriptors except the standard streams and ``kept``.
 
     This lets the parent's pipes reach end of file. The descriptors are redirected to /dev/null instead of
@@ -235,12 +235,12 @@ def _child(
     code = _CRASHED
     try:
         gc.freeze()  # do not finalise objects inherited from the parent
-        gc.set_threshold(*gc.get_threshold()[:2], _RARELY)
+        gc.set_threshold(*gc.get_threshold()[:2], _FULL_GC_THRESHOLD)
         die_with_parent(parent)
         os.setpgid(0, 0)
         _redirect(log)
         if kept is not None:
-            _let_go_of_all_but(kept)
+            _release_descriptors(kept)
         signal.signal(signal.SIGINT, signal.default_int_handler)
         signal.signal(signal.SIGTERM, signal.default_int_handler)
         signal.pthread_sigmask(signal.SIG_SETMASK, mask - ENDING)

@@ -32,10 +32,10 @@ from multicast_harness.net.sockets.system_calls import (
     unshare,
 )
 
-_LOOK_EVERY_S = 1.0
+_POLL_INTERVAL_S = 1.0
 """The polling interval in virtual seconds, which pass almost instantly while the kernel is idle."""
 _TICK_NS = 10_000_000
-_BEGIN_EVERY_NS = 25 * 8**5 * _TICK_NS
+_START_ALIGNMENT_NS = 25 * 8**5 * _TICK_NS
 """Labs start at multiples of this interval, so that timers are rounded identically in every lab.
 
 The kernel rounds timers of up to six hours to powers of eight ticks, and some timers to whole seconds
@@ -66,7 +66,7 @@ def serve(machine: Path) -> None:
     for number in count(1):
         job = Job.of(machine, number)
         while not job.is_wanted():
-            time.sleep(_LOOK_EVERY_S)
+            time.sleep(_POLL_INTERVAL_S)
         unshare(CLONE_NEWPID)  # gives repeatable PIDs, and all processes exit with the first
         running = os.fork()
         if running == 0:
@@ -84,7 +84,7 @@ def serve(machine: Path) -> None:
 def _wait(running: int, following: Job) -> int:
     """Wait until a job exits or is abandoned. Return the signal that killed it unexpectedly, or 0."""
     while True:
-        sleep_until(_next_beginning() + _BEGIN_EVERY_NS // 2)
+        sleep_until(_next_start_time() + _START_ALIGNMENT_NS // 2)
         ended, status = os.waitpid(running, os.WNOHANG)
         if ended:
             return os.WTERMSIG(status)
@@ -98,7 +98,7 @@ def _run(job: Job) -> HarnessError | None:
     """Run a job's lab. Return the error that made it fail, or None."""
     try:
         plan, options = job.read()
-        _begin_afresh(plan.seed)
+        _reset_state(plan.seed)
         options = replace(options, report_within_s=HELD_IN_VIRTUAL_TIME_S)
         with Recorder(job.records, HELD_IN_VIRTUAL_TIME_S) as recorder:
             NetnsBackend().run(replace(plan, speed=1.0), options, recorder.write)
@@ -107,14 +107,14 @@ def _run(job: Job) -> HarnessError | None:
     return None
 
 
-def _begin_afresh(seed: int) -> None:
+def _reset_state(seed: int) -> None:
     """Reset the state left by earlier labs, so that the results are reproducible."""
     unshare(CLONE_NEWNS)
     mount("proc", "/proc", "proc")
     # With normal scheduling, the next process to run depends on what ran before, and timer slack delays
     # wake-ups.
     os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
-    beginning = _next_beginning()
+    beginning = _next_start_time()
     sleep_until(beginning - _TICK_NS // 2 - _BEFORE_A_TICK_NS)
     time.clock_settime(time.CLOCK_REALTIME, _DATE_S)
     sleep_until(beginning)
@@ -122,12 +122,12 @@ def _begin_afresh(seed: int) -> None:
         _SEED.write_text(str(seed), encoding="ascii")
         with Path("/dev/urandom").open("rb") as random:
             fcntl.ioctl(random, _RNDRESEEDCRNG)
-    _turn_clock_back(beginning - _BEGIN_EVERY_NS)
+    _turn_clock_back(beginning - _START_ALIGNMENT_NS)
 
 
-def _next_beginning() -> int:
+def _next_start_time() -> int:
     """Return the next monotonic time at which a lab may start, which is in the middle of a tick."""
-    return (time.monotonic_ns() // _BEGIN_EVERY_NS + 1) * _BEGIN_EVERY_NS + _TICK_NS // 2
+    return (time.monotonic_ns() // _START_ALIGNMENT_NS + 1) * _START_ALIGNMENT_NS + _TICK_NS // 2
 
 
 def _turn_clock_back(by_ns: int) -> None:

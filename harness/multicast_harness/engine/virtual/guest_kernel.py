@@ -31,7 +31,7 @@ from multicast_harness.errors import HostError, LabError
 from multicast_harness.net.sockets.termination_signals import signals_held
 from multicast_harness.plan.types.model import Plan
 
-_LOOK_EVERY_S = 0.01
+_POLL_INTERVAL_S = 0.01
 _GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
 """The cleanup script, which runs when this process exits and its pipe reaches end of file."""
 _GUARDED = 'read _ && exec "$@" </dev/null'
@@ -45,7 +45,7 @@ _IN_VIRTUAL_TIME = (
     "initcall_blacklist=dp_init",
 )
 _LAST_LINES = 20
-_MAKE_ROOM = "free some disk space, or set TMPDIR to another folder"
+_DISK_FULL_HINT = "free some disk space, or set TMPDIR to another folder"
 
 
 class Machine:
@@ -81,8 +81,8 @@ class Machine:
                 env=os.environ | {"TMPDIR": memory.place(memory.places())},
                 pass_fds=() if line is None else (line,),
             )
-        _tell(self._guard, f"{self._process.pid}\n")
-        _tell(self._process, "\n")
+        _send_line(self._guard, f"{self._process.pid}\n")
+        _send_line(self._process, "\n")
         if line is None:
             self._signal(signal.SIGSTOP)
 
@@ -117,7 +117,7 @@ class Machine:
             job = Job.next_in(self._folder)
             job.write(plan, replace(options, folder=options.folder.absolute()))
         except OSError as full:
-            raise HostError(f"cannot write to {self._folder}: {full.strerror}", _MAKE_ROOM) from full
+            raise HostError(f"cannot write to {self._folder}: {full.strerror}", _DISK_FULL_HINT) from full
         reader = Reader(job.records)
         ended, error = job.ended()
         while not ended:
@@ -125,20 +125,20 @@ class Machine:
                 emit(record)
             if not self.is_alive():
                 raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{self.last_words()}")
-            time.sleep(_LOOK_EVERY_S)
+            time.sleep(_POLL_INTERVAL_S)
             ended, error = job.ended()
         for record in reader.new():
             emit(record)
         job.remove()
         if isinstance(error, HostError) and error.missing.startswith(str(self._folder)):
-            raise HostError(error.missing, _MAKE_ROOM)
+            raise HostError(error.missing, _DISK_FULL_HINT)
         if error is not None:
             raise error
 
     def last_words(self) -> str:
         """Return the last console output, including the reason for a panic but not the dump after it."""
-        said = self._console.read_text(encoding="utf-8", errors="replace").partition("\nCPU: ")[0]
-        return "\n".join(said.splitlines()[-_LAST_LINES:])
+        output = self._console.read_text(encoding="utf-8", errors="replace").partition("\nCPU: ")[0]
+        return "\n".join(output.splitlines()[-_LAST_LINES:])
 
     def is_alive(self) -> bool:
         """Return whether the kernel is running. This also works in a fork of the process that started it."""
@@ -158,7 +158,7 @@ class Machine:
             os.kill(self._process.pid, number)
 
 
-def _tell(process: subprocess.Popen[bytes], line: str) -> None:
+def _send_line(process: subprocess.Popen[bytes], line: str) -> None:
     assert process.stdin is not None
     process.stdin.write(line.encode())
     process.stdin.flush()
@@ -172,7 +172,7 @@ def run(machines: Sequence[Machine], plan: Plan, options: Options, emit: Emit) -
                 if free:
                     machine.run(plan, options, emit)
                     return
-        time.sleep(_LOOK_EVERY_S)
+        time.sleep(_POLL_INTERVAL_S)
 
 
 def command(kernel: Path, folder: Path, line: int | None = None) -> tuple[str, ...]:

@@ -14,7 +14,7 @@ from multicast_harness.engine.common.base import Options
 from multicast_harness.errors import HarnessError, LabError
 from multicast_harness.plan.types.model import Plan
 
-_ROOM = 65536
+_RESULT_BYTES = 65536
 """The bytes reserved for the result, which is more than an error with its traceback needs."""
 
 
@@ -47,7 +47,7 @@ class Job:
     def write(self, plan: Plan, options: Options) -> None:
         """Write the request, and reserve space for the result in case the disk fills up."""
         with (self.folder / "ending.new").open("wb") as room:
-            os.posix_fallocate(room.fileno(), 0, _ROOM)
+            os.posix_fallocate(room.fileno(), 0, _RESULT_BYTES)
         _write(self.folder / "wanted", (plan, options))
 
     def is_wanted(self) -> bool:
@@ -80,10 +80,10 @@ def mistake() -> LabError:
     return LabError(f"the lab failed with an internal error:\n{traceback.format_exc()}")
 
 
-def _write(file: Path, what: object) -> None:
+def _write(file: Path, value: object) -> None:
     """Pickle an object to a file atomically."""
     new = file.with_suffix(".new")
     with os.fdopen(os.open(new, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as place:
-        place.write(pickle.dumps(what))
+        place.write(pickle.dumps(value))
         place.truncate()
     new.rename(file)

@@ -29,7 +29,7 @@ _NUMBER = struct.Struct("!I")
 _CHUNK = 1 << 14
 _UNREAD = 3000
 """The maximum number of unread bytes on the line into the guest."""
-_UNDER_WAY = 1 << 16
+_WINDOW_BYTES = 1 << 16
 """The flow control window of each connection, in bytes."""
 
 
@@ -45,7 +45,7 @@ class _Kind(IntEnum):
 @dataclass(slots=True)
 class _Connection:
     sock: socket.socket
-    may_send: int = _UNDER_WAY
+    may_send: int = _WINDOW_BYTES
     taken: int = 0
     """The bytes delivered locally since the last window update was sent."""
     unwritten: bytearray = field(default_factory=bytearray)
@@ -92,24 +92,24 @@ class Junction:
 
         Raises LabError if the other end has disconnected.
         """
-        is_free = len(self._unsent) < _UNDER_WAY
+        is_free = len(self._unsent) < _WINDOW_BYTES
         wanted = dict.fromkeys(others, select.POLLIN)
         wanted[self._line] = select.POLLIN | (select.POLLOUT if self._unsent and self._room else 0)
         served = dict(self._connections)
-        for one in served.values():
-            reads = is_free and one.may_send > 0 and not one.is_closing
-            wanted[one.sock.fileno()] = (select.POLLIN if reads else 0) | (
-                select.POLLOUT if one.unwritten else 0
+        for connection in served.values():
+            reads = is_free and connection.may_send > 0 and not connection.is_closing
+            wanted[connection.sock.fileno()] = (select.POLLIN if reads else 0) | (
+                select.POLLOUT if connection.unwritten else 0
             )
         found = ready(wanted, timeout_s)
-        for number, one in served.items():
-            events = found.get(one.sock.fileno(), 0)
+        for number, connection in served.items():
+            events = found.get(connection.sock.fileno(), 0)
             if events & select.POLLOUT:
-                self._write(number, one)
+                self._write(number, connection)
             if events & ~select.POLLOUT and number in self._connections:
-                self._read(number, one)
+                self._read(number, connection)
         if found.get(self._line, 0) & select.POLLOUT:
-            self._send_on()
+            self._flush()
         if found.get(self._line, 0) & ~select.POLLOUT:
             self._receive()
         for descriptor, serve in others.items():
@@ -122,33 +122,33 @@ class Junction:
         sock.setblocking(False)
         self._connections[number] = _Connection(sock)
 
-    def _read(self, number: int, one: _Connection) -> None:
+    def _read(self, number: int, connection: _Connection) -> None:
         try:
-            data = one.sock.recv(min(_CHUNK, one.may_send))
+            data = connection.sock.recv(min(_CHUNK, connection.may_send))
         except BlockingIOError:
             return
         except OSError:
             data = b""
         if data:
-            one.may_send -= len(data)
+            connection.may_send -= len(data)
             self._send(number, _Kind.DATA, data)
         else:
             self._send(number, _Kind.CLOSE)
             self._drop(number)
 
-    def _write(self, number: int, one: _Connection) -> None:
+    def _write(self, number: int, connection: _Connection) -> None:
         try:
-            written = one.sock.send(one.unwritten)
+            written = connection.sock.send(connection.unwritten)
         except BlockingIOError:
             return
         except OSError:  # the next read detects the closed connection
-            written = len(one.unwritten)
-        del one.unwritten[:written]
-        one.taken += written
-        if one.taken >= _UNDER_WAY // 2:
-            self._send(number, _Kind.TAKEN, _NUMBER.pack(one.taken))
-            one.taken = 0
-        if one.is_closing and not one.unwritten:
+            written = len(connection.unwritten)
+        del connection.unwritten[:written]
+        connection.taken += written
+        if connection.taken >= _WINDOW_BYTES // 2:
+            self._send(number, _Kind.TAKEN, _NUMBER.pack(connection.taken))
+            connection.taken = 0
+        if connection.is_closing and not connection.unwritten:
             self._drop(number)
 
     def _drop(self, number: int) -> None:
@@ -158,9 +158,9 @@ class Junction:
 
     def _send(self, number: int, kind: _Kind, data: bytes = b"") -> None:
         self._unsent += _HEADER.pack(number, kind, len(data)) + data
-        self._send_on()
+        self._flush()
 
-    def _send_on(self) -> None:
+    def _flush(self) -> None:
         try:
             while self._unsent and self._room:
                 written = os.write(self._line, self._unsent[: self._room if self._opened is None else _CHUNK])
@@ -193,31 +193,31 @@ class Junction:
                 break
             payload = bytes(self._received[_HEADER.size : end])
             del self._received[:end]
-            self._take(number, _Kind(kind), payload)
+            self._handle_frame(number, _Kind(kind), payload)
 
-    def _take(self, number: int, kind: _Kind, payload: bytes) -> None:
+    def _handle_frame(self, number: int, kind: _Kind, payload: bytes) -> None:
         if kind is _Kind.NOTE and self._noted is not None:
             self._noted(payload)
             return
         if kind is _Kind.READ:
             self._room += _NUMBER.unpack(payload)[0]
-            self._send_on()
+            self._flush()
             return
         if kind is _Kind.OPEN and self._opened is not None:
             self._add(number, self._opened())
             return
-        one = self._connections.get(number)
-        if one is None:  # closed locally before the other end found out
+        connection = self._connections.get(number)
+        if connection is None:  # closed locally before the other end found out
             return
         match kind:
             case _Kind.DATA:
-                one.unwritten += payload
-                self._write(number, one)
+                connection.unwritten += payload
+                self._write(number, connection)
             case _Kind.TAKEN:
-                one.may_send += _NUMBER.unpack(payload)[0]
+                connection.may_send += _NUMBER.unpack(payload)[0]
             case _Kind.CLOSE:
-                one.is_closing = True
-                if not one.unwritten:
+                connection.is_closing = True
+                if not connection.unwritten:
                     self._drop(number)
             case _:
                 raise ValueError(f"unexpected {kind.name} frame on a multiplexed connection")

@@ -33,30 +33,30 @@ from multicast_harness.plan.live_steps import LiveScenario
 from multicast_harness.plan.types.model import Plan
 
 LINE = "/dev/ttyS0"
-_LONGEST_NOTE = 1 << 20
+_MAX_NOTE_BYTES = 1 << 20
 _STREAMS = {"fd": "", "stdin": "/0", "stdout": "/1", "stderr": "/2"}
 
 
 def serve(folder: Path) -> None:
     """Run the lab and serve its users until it exits."""
-    _furnish()
+    _mount_file_systems()
     plan, scenario, name, home = pickle.loads((folder / "wanted").read_bytes())  # noqa: S301  written by our parent
     import_module("multicast_harness.engine.netns.lab")  # reads /proc
     os.chdir(home)
     gc.freeze()
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # let the kernel reap orphaned processes
-    heard, told = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    notes_reader, notes_writer = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     if not os.fork():
-        heard.close()
-        _be_lab(plan, scenario, name, told)
-    told.close()
+        notes_reader.close()
+        _run_lab(plan, scenario, name, notes_writer)
+    notes_writer.close()
     line = os.open(LINE, os.O_RDWR | os.O_NOCTTY | os.O_NONBLOCK)
     tty.setraw(line)
 
     def visited() -> socket.socket:
         here, there = socket.socketpair()
         if not os.fork():
-            _be_session(there, name)
+            _run_session(there, name)
         there.close()
         return here
 
@@ -65,17 +65,17 @@ def serve(folder: Path) -> None:
 
     def listen() -> None:
         nonlocal has_ended
-        note = heard.recv(_LONGEST_NOTE)
+        note = notes_reader.recv(_MAX_NOTE_BYTES)
         junction.note(note)
         has_ended = not note
 
     while not has_ended:
-        junction.turn({heard.fileno(): listen}, None)
+        junction.turn({notes_reader.fileno(): listen}, None)
     while True:  # the host stops this kernel after reading the last note
         junction.turn({}, None)
 
 
-def _furnish() -> None:
+def _mount_file_systems() -> None:
     """Mount the standard file systems, with a /dev that belongs to this kernel."""
     mount("proc", "/proc", "proc")
     mount("sysfs", "/sys", "sysfs")
@@ -88,7 +88,7 @@ def _furnish() -> None:
         (Path("/dev") / name).symlink_to(f"/proc/self/fd{number}")
 
 
-def _be_lab(plan: Plan, scenario: LiveScenario, name: str, told: socket.socket) -> NoReturn:
+def _run_lab(plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket) -> NoReturn:
     """Run the lab, sending its phases and errors as notes. An empty note marks its exit."""
     try:
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
@@ -96,22 +96,22 @@ def _be_lab(plan: Plan, scenario: LiveScenario, name: str, told: socket.socket) 
 
         def emit(record: Record) -> None:
             if isinstance(record, Phase):
-                told.send(pickle.dumps(record))
+                notes.send(pickle.dumps(record))
 
         keep = Keep(name=name, address=addresses.bind(name), scenario=scenario)
         try:
             NetnsBackend().run(plan, Options(folder=Path(), hold=True, keep=keep), emit)
         except HarnessError as error:
-            told.send(pickle.dumps(error))
+            notes.send(pickle.dumps(error))
         except KeyboardInterrupt:
             pass  # a user shut the lab down
         except BaseException:  # noqa: BLE001  no caller could report the error
-            told.send(pickle.dumps(mistake()))
+            notes.send(pickle.dumps(mistake()))
     finally:
         os._exit(0)
 
 
-def _be_session(sock: socket.socket, lab: str) -> NoReturn:
+def _run_session(sock: socket.socket, lab: str) -> NoReturn:
     """Serve one connection. Inherited descriptors are closed so that other connections can see EOF."""
     try:
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)

@@ -24,8 +24,8 @@ from multicast_harness.plan.types.model import Plan
 
 _NICE = -10
 """The kernel gets a higher priority, because it is interactive and must keep up with real time."""
-_WAITING = 16
-_LOOKS_EVERY_S = 1.0
+_BACKLOG = 16
+_POLL_INTERVAL_S = 1.0
 HOLD = "hold"
 
 
@@ -34,10 +34,10 @@ def bearable(plan: Plan, keep: Keep) -> Plan:
 
     For a lab at rest, raises HostError instead, because the user chose the speed explicitly.
     """
-    while plan.speed > 1 and (told := refusals(plan)):
+    while plan.speed > 1 and (problems := refusals(plan)):
         if keep.scenario.at_rest:
             raise HostError(
-                f"cannot run a persistent lab at speed {plan.speed:g}: {told[0]}", "use a lower --speed"
+                f"cannot run a persistent lab at speed {plan.speed:g}: {problems[0]}", "use a lower --speed"
             )
         plan = replace(plan, speed=max(1.0, plan.speed / 2))
     return plan
@@ -56,7 +56,7 @@ def hold(kernel: Path, plan: Plan, keep: Keep, emit: Emit) -> None:
     with closing(here), closing(Machine(kernel, line=there.fileno(), wanted=wanted)) as machine:
         there.close()
         here.setblocking(False)
-        holder = _Holder(here, keep, emit)
+        holder = _HostEndpoint(here, keep, emit)
         while True:
             try:
                 holder.turn()
@@ -70,7 +70,7 @@ def hold(kernel: Path, plan: Plan, keep: Keep, emit: Emit) -> None:
                 raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{machine.last_words()}")
 
 
-class _Holder:
+class _HostEndpoint:
     """The host's end of the serial line."""
 
     def __init__(self, line: socket.socket, keep: Keep, emit: Emit) -> None:
@@ -78,12 +78,12 @@ class _Holder:
         self._emit = emit
         self._is_open = False
         self.error: HarnessError | None = None
-        self._junction = Junction(line.fileno(), noted=self._hear)
+        self._junction = Junction(line.fileno(), noted=self._handle_note)
 
     def turn(self) -> None:
         """Run one iteration of the event loop."""
         address = self._keep.address
-        self._junction.turn({address.fileno(): self._accept} if self._is_open else {}, _LOOKS_EVERY_S)
+        self._junction.turn({address.fileno(): self._accept} if self._is_open else {}, _POLL_INTERVAL_S)
 
     def _accept(self) -> None:
         try:
@@ -95,19 +95,19 @@ class _Holder:
         else:
             sock.close()
 
-    def _hear(self, note: bytes) -> None:
+    def _handle_note(self, note: bytes) -> None:
         """Handle a note from the lab: a phase, an error, or an empty note when the lab has exited."""
         if not note:
             if self.error is not None:
                 raise self.error
             raise KeyboardInterrupt
-        said = pickle.loads(note)  # noqa: S301  from a kernel that we started
-        if isinstance(said, HarnessError):
-            self.error = said
-        elif isinstance(said, Phase) and said.name == HOLD:
+        message = pickle.loads(note)  # noqa: S301  from a kernel that we started
+        if isinstance(message, HarnessError):
+            self.error = message
+        elif isinstance(message, Phase) and message.name == HOLD:
             self._keep.address.setblocking(False)
-            self._keep.address.listen(_WAITING)
+            self._keep.address.listen(_BACKLOG)
             self._is_open = True
-            self._emit(replace(said, detail=""))  # its nsenter commands only work in the guest
-        elif isinstance(said, Phase):
-            self._emit(said)
+            self._emit(replace(message, detail=""))  # its nsenter commands only work in the guest
+        elif isinstance(message, Phase):
+            self._emit(message)

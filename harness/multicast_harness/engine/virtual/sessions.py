@@ -25,30 +25,30 @@ from multicast_harness.engine.control import addresses, local_exec, messages
 from multicast_harness.engine.control.frames import CHUNK, Frames, Kind, Signals, Size, Wanted, ready
 from multicast_harness.errors import HarnessError
 
-_ANSWERS_WITHIN_S = 20.0
+_RESPONSE_TIMEOUT_S = 20.0
 _STDIN, _STDOUT, _STDERR = range(3)
-_OF_KEYS = (signal.SIGINT, signal.SIGQUIT, signal.SIGCONT)
+_TERMINAL_SIGNALS = (signal.SIGINT, signal.SIGQUIT, signal.SIGCONT)
 """The signals that a terminal or shell sends to the whole process group of a command."""
 
 
 def serve(sock: socket.socket, lab: str) -> None:
     """Handle the single request on a connection, then run the client's program if there is one."""
-    asked = messages.receive(sock)
-    if asked is None:
+    request = messages.receive(sock)
+    if request is None:
         return
-    with closing(addresses.connect(lab, _ANSWERS_WITHIN_S)) as inner:
-        messages.send(inner, asked[0])
-        if asked[0].get("do") == "end":  # the client waits until this kernel exits
+    with closing(addresses.connect(lab, _RESPONSE_TIMEOUT_S)) as inner:
+        messages.send(inner, request[0])
+        if request[0].get("do") == "end":  # the client waits until this kernel exits
             signal.pause()
         found = messages.receive(inner)
     if found is None:
         return
-    said, descriptors = found
+    response, descriptors = found
     if not descriptors:
-        messages.send(sock, said)
+        messages.send(sock, response)
         return
-    namespaces = dict(zip(said["kinds"], descriptors, strict=True))
-    messages.send(sock, {**said, "kinds": [messages.KERNEL]})
+    namespaces = dict(zip(response["kinds"], descriptors, strict=True))
+    messages.send(sock, {**response, "kinds": [messages.KERNEL]})
     with Signals((signal.SIGCHLD,)) as signals:
         _Session(Frames(sock), signals, namespaces).run()
 
@@ -72,7 +72,7 @@ class _Session:
     def run(self) -> None:
         """Run a program until it exits or the client disconnects."""
         while not self._frames.has_ended:
-            self._turn()
+            self._poll_once()
             if self._child and (status := self._ended()) is not None:
                 while self._read_outputs(self._outputs):
                     pass
@@ -80,12 +80,12 @@ class _Session:
                 while self._frames.is_behind and not self._frames.has_ended:
                     ready({self._frames.fileno(): select.POLLOUT})
                     self._frames.flush()
-                self._let_others_write()
+                self._drain_background_output()
                 return
         if self._child:
             os.kill(self._child, signal.SIGHUP)
 
-    def _turn(self) -> None:
+    def _poll_once(self) -> None:
         is_behind = self._frames.is_behind
         wanted = {
             self._signals.fileno(): select.POLLIN,
@@ -100,12 +100,14 @@ class _Session:
         self._frames.flush()
         if found.get(self._input, 0) & (select.POLLOUT | select.POLLERR):
             self._feed()
-        self._read_outputs([one for one in self._outputs if found.get(one, 0) & ~select.POLLOUT])
+        self._read_outputs(
+            [descriptor for descriptor in self._outputs if found.get(descriptor, 0) & ~select.POLLOUT]
+        )
         if found.get(self._frames.fileno(), 0) & ~select.POLLOUT:
             for kind, payload in self._frames.receive():
-                self._take(kind, payload)
+                self._handle_frame(kind, payload)
 
-    def _take(self, kind: Kind, payload: bytes) -> None:
+    def _handle_frame(self, kind: Kind, payload: bytes) -> None:
         match kind:
             case Kind.BEGIN:
                 self._begin(pickle.loads(payload))  # noqa: S301  from a command of this lab's user
@@ -121,7 +123,7 @@ class _Session:
             case Kind.SIGNAL:
                 number = signal.Signals(int(payload))
                 with suppress(ProcessLookupError):
-                    (os.killpg if number in _OF_KEYS else os.kill)(self._child, number)
+                    (os.killpg if number in _TERMINAL_SIGNALS else os.kill)(self._child, number)
             case Kind.SIZE:
                 rows, columns = map(int, payload.split())
                 _set_size(self._terminal, (rows, columns))
@@ -176,7 +178,7 @@ class _Session:
         if descriptor != self._terminal:
             os.close(descriptor)
 
-    def _let_others_write(self) -> None:
+    def _drain_background_output(self) -> None:
         """Keep draining the output of background processes, which a closed stream would terminate."""
         while self._outputs:
             ready(dict.fromkeys(self._outputs, select.POLLIN))
@@ -203,7 +205,7 @@ class _Session:
             os.set_blocking(descriptor, False)
         self._child = os.fork()
         if not self._child:
-            self._be_program(wanted, theirs)
+            self._run_child(wanted, theirs)
         for descriptor in {*theirs, *self._namespaces.values()}:
             os.close(descriptor)
 
@@ -217,7 +219,7 @@ class _Session:
         self._outputs[self._terminal] = _STDOUT
         return slave
 
-    def _be_program(self, wanted: Wanted, theirs: list[int]) -> NoReturn:
+    def _run_child(self, wanted: Wanted, theirs: list[int]) -> NoReturn:
         """Run the requested program in the forked child and exit with its status."""
         code = 1
         try:
@@ -234,7 +236,9 @@ class _Session:
             with suppress(OSError):
                 os.chdir(wanted.folder)
             code = local_exec.run(
-                self._namespaces, wanted.act, [one for one in local_exec.HANDED_ON if one not in _OF_KEYS]
+                self._namespaces,
+                wanted.act,
+                [number for number in local_exec.HANDED_ON if number not in _TERMINAL_SIGNALS],
             )
         except HarnessError as error:
             print(error, file=sys.stderr)  # noqa: T201

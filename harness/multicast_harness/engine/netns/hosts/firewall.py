@@ -68,8 +68,8 @@ def _run(host: str, command: FirewallCommand, lock: int) -> None:
     except subprocess.TimeoutExpired as error:
         raise LabError(f"firewall of {host}: {command} timed out after {LIMIT_S:g} s") from error
     if done.returncode:
-        said = " / ".join(line.strip() for line in done.stderr.splitlines() if line.strip())
-        refused = f"firewall of {host}: {command} failed: {said or f'exit status {done.returncode}'}"
+        stderr = " / ".join(line.strip() for line in done.stderr.splitlines() if line.strip())
+        refused = f"firewall of {host}: {command} failed: {stderr or f'exit status {done.returncode}'}"
         raise RuleRefusedError(
             f"{refused}; fix: correct the rule, or load the kernel module that it requires"
         )

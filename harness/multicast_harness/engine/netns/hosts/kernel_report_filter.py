@@ -32,7 +32,7 @@ OWN_MARK = 0x4D43
 """The SO_MARK of the harness's packet sockets, which distinguishes their frames from the kernel's."""
 
 
-_SPOKEN: Mapping[Dialect, tuple[Rule, ...]] = {Dialect.IGMP: (IGMP,), Dialect.MLD: MLD}
+_PROTOCOL_MATCHES: Mapping[Dialect, tuple[Rule, ...]] = {Dialect.IGMP: (IGMP,), Dialect.MLD: MLD}
 
 
 def mute_kernel(device: str, dialects: Iterable[Dialect]) -> None:
@@ -42,7 +42,11 @@ def mute_kernel(device: str, dialects: Iterable[Dialect]) -> None:
     independent of them and also affects marked frames.
     """
     unmarked = (meta(Meta.NFT_META_MARK), compare(struct.pack("=I", OWN_MARK), Cmp.NFT_CMP_NEQ))
-    _drop(f"mute-{device}", device, [(*unmarked, *one) for spoken in dialects for one in _SPOKEN[spoken]])
+    _drop(
+        f"mute-{device}",
+        device,
+        [(*unmarked, *condition) for spoken in dialects for condition in _PROTOCOL_MATCHES[spoken]],
+    )
 
 
 def _drop(table: str, device: str, conditions: Iterable[Rule]) -> None:

@@ -41,7 +41,7 @@ class MulticastRouters:
         self._routing = Routing(plan.routes)
         self._sockets: dict[str, socket.socket] = {}
         self._macs: dict[str, bytes] = {}
-        names = dict.fromkeys(name for one in plan.routes for name in (one.came_in, one.goes_out))
+        names = dict.fromkeys(name for route in plan.routes for name in (route.came_in, route.goes_out))
         for host in map(plan.host, names):
             with enter(host.name):
                 self._sockets[host.name] = _open(host)

@@ -77,7 +77,7 @@ class Cabling:
         """Keyed by the outer end that each one faces: (switch, port) or (host, "eth0")."""
         pairs = [(self._port_of(host), _interface(host), host.cut) for host in hosts]
         pairs += [(*self._ends(link), link.cut) for link in links]
-        self.cables = tuple(cable for a, b, cut in pairs for cable in self._lay(a, b, cut=cut))
+        self.cables = tuple(cable for a, b, cut in pairs for cable in self._make_links(a, b, cut=cut))
 
     def _port_of(self, host: HostSpec) -> Plug:
         mtu = host.mtu if host.port_mtu is None else host.port_mtu
@@ -91,7 +91,7 @@ class Cabling:
         b = VethEnd(index=self.ports[link.b], name=link.b[1], mac=link.b_mac, mtu=b_mtu)
         return Plug(device=link.a[0], veth=a, up=link.up), Plug(device=link.b[0], veth=b, up=True)
 
-    def _lay(self, a: Plug, b: Plug, *, cut: bool) -> Iterator[Cable]:
+    def _make_links(self, a: Plug, b: Plug, *, cut: bool) -> Iterator[Cable]:
         if not cut:
             yield Cable(near=a, far=b)
             return

@@ -31,7 +31,7 @@ from multicast_harness.net.wire.membership import Address
 
 READY_LIMIT_S = 10.0
 _POLL_S = 0.002
-_FDS_BESIDE = 64
+_SPARE_FDS = 64
 _NET_SETTINGS = Path("/proc/sys/net")
 _IPV4_SETTINGS = _NET_SETTINGS / "ipv4/conf"
 _QUEUE_LENGTH = 1000
@@ -85,7 +85,7 @@ class Fabric:
         wait times out. Anything already created is removed first.
         """
         try:
-            raise_fd_limit(len(self._hosts) * 2 + len(self._switches) * 3 + _FDS_BESIDE)
+            raise_fd_limit(len(self._hosts) * 2 + len(self._switches) * 3 + _SPARE_FDS)
             self._wiring.build()
             for name in self._switches:
                 with inside(self._wiring.switch_fd(name)):
@@ -185,7 +185,7 @@ class Fabric:
                 lagging = [port for port in ports if not self._passes(switch, states.get(port))]
                 missing += len(lagging)
                 wanted[switch] = lagging
-                waiting += [_complaint(switch, port, states.get(port)) for port in lagging[:1]]
+                waiting += [_describe_port(switch, port, states.get(port)) for port in lagging[:1]]
             if not waiting:
                 return
             if time.monotonic() > deadline_s:
@@ -225,9 +225,9 @@ class Fabric:
         if before == address:
             return
         batch = [
-            messages.address(INTERFACE_INDEX, IPv4Interface((one, 32)), gone=gone)
-            for one, gone in ((before, True), (address, False))
-            if one is not None
+            messages.address(INTERFACE_INDEX, IPv4Interface((candidate, 32)), gone=gone)
+            for candidate, gone in ((before, True), (address, False))
+            if candidate is not None
         ]
         self._sockets[switch].request(batch, f"set the address of {switch} to {address}")
         self._addresses[switch] = address
@@ -244,9 +244,9 @@ class Fabric:
             with inside(self.switch_fd(switch)):
                 host_ipv6.enable_on(BRIDGE)
         batch = [
-            host_ipv6.address(INTERFACE_INDEX, IPv6Interface((one, 64)), gone=gone)
-            for one, gone in ((before, True), (address, False))
-            if one is not None
+            host_ipv6.address(INTERFACE_INDEX, IPv6Interface((candidate, 64)), gone=gone)
+            for candidate, gone in ((before, True), (address, False))
+            if candidate is not None
         ]
         self._sockets[switch].request(batch, f"set the link-local address of {switch}")
         self._link_locals[switch] = address
@@ -360,7 +360,7 @@ def _forward(host: HostSpec) -> None:
         (_NET_SETTINGS / name).write_text(str(value), encoding="ascii")
 
 
-def _complaint(switch: str, port: str, state: LinkState | None) -> str:
+def _describe_port(switch: str, port: str, state: LinkState | None) -> str:
     if state is None:
         return f"{port} of {switch} does not exist"
     bridged = "" if state.port_state is None else f" and {state.port_state.name}"

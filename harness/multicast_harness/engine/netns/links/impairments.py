@@ -41,7 +41,7 @@ class ImpairedCables:
 
     def _try_losses(self, plan: Plan) -> None:
         """Briefly install the first loss rules, so that an unsupported kernel fails before the run."""
-        later = (one for action in plan.actions for one in action.impaired)
+        later = (impaired for action in plan.actions for impaired in action.impaired)
         tried: set[bool] = set()
         for impaired in (*plan.impaired, *later):
             unnoticed = self._is_unnoticed(impaired.end)

@@ -51,7 +51,7 @@ _CHAIN = "egress"
 _LOOPBACK_INDEX = 1
 """The index of ``lo``. It is down in a switch's namespace, so the kernel discards frames sent to it."""
 _DROPPED: Rule = (verdict(DROP),)
-_GONE: Rule = send_by(_LOOPBACK_INDEX)
+_SILENTLY_DROPPED: Rule = send_by(_LOOPBACK_INDEX)
 
 _KINDS: dict[FrameKind, tuple[Rule, ...]] = {
     FrameKind.ALL: ((),),
@@ -98,7 +98,7 @@ class Losses:
 
     def __init__(self, namespace: int, device: str, *, unnoticed: bool = False) -> None:
         self._device = device
-        self._lost, self._needs = (_GONE, FORWARDING) if unnoticed else (_DROPPED, EGRESS_HOOK)
+        self._lost, self._needs = (_SILENTLY_DROPPED, FORWARDING) if unnoticed else (_DROPPED, EGRESS_HOOK)
         self._table = f"losses-{device}"
         self._is_there = False
         with inside(namespace):

@@ -35,30 +35,30 @@ class VethWiring(HeldFabric):
             sockets = {switch.name: self._make_switch(switch, stack) for switch in self._switches}
             if self._cabling.inner:
                 self._cut = CutCables(create_namespace(), self._cabling.inner)
-                sockets[RELAY] = self._speak_in(self._cut.fd, stack)
+                sockets[RELAY] = self._prepare_namespace(self._cut.fd, stack)
             with creating_namespaces() as create:
                 for host in self._hosts:
                     own = create() if not host.node else os.dup(self._host_fds[host.node])
                     self._host_fds[host.name] = own
-            self._plug(sockets)
+            self._create_links(sockets)
             self._bridge_over_cables()
 
     def _make_switch(self, switch: SwitchSpec, stack: ExitStack) -> NetlinkSocket:
         self._switch_fds[switch.name] = create_namespace()
-        socket = self._speak_in(self._switch_fds[switch.name], stack)
+        socket = self._prepare_namespace(self._switch_fds[switch.name], stack)
         if switch.bridged:
             off = {"mcast_snooping": 0}
             bridge = messages.new_bridge(INTERFACE_INDEX, BRIDGE, switch.mac, switch.mtu, off)
             socket.request((bridge,), f"create the bridge of {switch.name}")
         return socket
 
-    def _speak_in(self, fd: int, stack: ExitStack) -> NetlinkSocket:
+    def _prepare_namespace(self, fd: int, stack: ExitStack) -> NetlinkSocket:
         """Disable IPv6 and bridge netfilter in a namespace, and open a netlink socket in it."""
         with inside(fd):
             quiet_namespace()
             return stack.enter_context(NetlinkSocket())
 
-    def _plug(self, sockets: Mapping[str, NetlinkSocket]) -> None:
+    def _create_links(self, sockets: Mapping[str, NetlinkSocket]) -> None:
         """Create each switch's links in one request, then attach the far ends that are switch ports."""
         masters = {switch.name: INTERFACE_INDEX if switch.bridged else 0 for switch in self._switches}
         fds = self._host_fds | self._switch_fds
@@ -70,11 +70,11 @@ class VethWiring(HeldFabric):
             sockets[device].request(
                 [
                     messages.new_veth(
-                        one.near.veth, master, one.far.veth, fds[one.far.device], up=bool(one.near.up)
+                        cable.near.veth, master, cable.far.veth, fds[cable.far.device], up=bool(cable.near.up)
                     )
-                    for one in cables
+                    for cable in cables
                 ],
-                [str(one) for one in cables],
+                [str(cable) for cable in cables],
             )
         for cable in self._cabling.cables:
             far = cable.far

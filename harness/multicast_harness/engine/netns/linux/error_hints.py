@@ -24,11 +24,11 @@ CONTAINER = (
 """By default, Docker and Podman containers lack the required privileges and a writable /proc/sys."""
 
 _MEMORY = "free some memory, or use a smaller lab"
-_RIGHTS = "run as root; mcast doctor shows which privilege is missing"
+_PRIVILEGES = "run as root; mcast doctor shows which privilege is missing"
 _FILES = "ulimit -n 65536 (or set LimitNOFILE= in the systemd unit)"
-_BY_NUMBER = {
-    errno.EPERM: _RIGHTS,
-    errno.EACCES: _RIGHTS,
+_BY_ERRNO = {
+    errno.EPERM: _PRIVILEGES,
+    errno.EACCES: _PRIVILEGES,
     errno.ENOMEM: _MEMORY,
     errno.ENOBUFS: _MEMORY,
     errno.EMFILE: _FILES,
@@ -40,11 +40,11 @@ _BY_NUMBER = {
 
 def cure_of(number: int | None, needs: str = ANOTHER_KERNEL) -> str:
     """Return the suggested fix for an errno. The fallback, ``needs``, names the required kernel feature."""
-    return _BY_NUMBER.get(number or 0, needs)
+    return _BY_ERRNO.get(number or 0, needs)
 
 
 def refused(error: OSError) -> HostRefusedError:
     """Convert a failed system call to a HostRefusedError, and print its traceback to the lab's log."""
     traceback.print_exception(error)
-    what = f" ({error.filename})" if error.filename else ""
-    return HostRefusedError(f"a system call failed in the lab{what}: {error.strerror}", cure_of(error.errno))
+    path = f" ({error.filename})" if error.filename else ""
+    return HostRefusedError(f"a system call failed in the lab{path}: {error.strerror}", cure_of(error.errno))

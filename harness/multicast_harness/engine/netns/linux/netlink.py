@@ -50,7 +50,7 @@ _NLM_F_ACK_TLVS = 0x200
 _NLMSGERR_ATTR_MSG = 1
 _SO_SNDBUFFORCE = 32
 _SO_RCVBUFFORCE = 33
-_SENDING_COSTS = 32
+_SEND_OVERHEAD = 32
 """The part of the send buffer that the kernel reserves (netlink_sendmsg in net/netlink/af_netlink.c)."""
 _NFNL_BATCH_BEGIN = 0x10
 _NFNL_BATCH_END = 0x11
@@ -240,7 +240,7 @@ class NetlinkSocket:
 
     def _room_for(self, size: int) -> int:
         """Return the maximum send size, after trying to grow the buffer to ``size`` if necessary."""
-        room = self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF) - _SENDING_COSTS
+        room = self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF) - _SEND_OVERHEAD
         if room >= size:
             return room
         try:
@@ -248,7 +248,7 @@ class NetlinkSocket:
         except PermissionError:
             # Without CAP_NET_ADMIN in the initial user namespace, wmem_max is the limit.
             self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, size)
-        return self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF) - _SENDING_COSTS
+        return self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF) - _SEND_OVERHEAD
 
     def _send(self, messages: Iterable[bytes | bytearray]) -> int:
         first = self._sequence + 1
@@ -276,7 +276,7 @@ class NetlinkSocket:
                 number, text = _error_of(message)
                 yield sequence, number, text
 
-    def _collect(self, first: int, count: int, offset: int, total: int, what: What) -> None:
+    def _collect(self, first: int, count: int, offset: int, total: int, description: What) -> None:
         refused: RefusedError | None = None
         answered = 0
         for sequence, number, text in self._answers():
@@ -284,7 +284,7 @@ class NetlinkSocket:
                 continue
             answered += 1
             if number and refused is None:
-                refused = _refusal(number, text, offset + sequence - first, total, what, NETWORKS)
+                refused = _refusal(number, text, offset + sequence - first, total, description, NETWORKS)
         if refused is not None:
             raise refused
         if answered != count:
@@ -331,10 +331,10 @@ def _error_of(message: bytes) -> tuple[int, str]:
 
 
 def _refusal(
-    number: int, text: str, index: int | None, total: int, what: What, needs: str = ANOTHER_KERNEL
+    number: int, text: str, index: int | None, total: int, description: What, needs: str = ANOTHER_KERNEL
 ) -> RefusedError:
     which = "the netlink request" if index is None else f"netlink message {index + 1} of {total}"
-    phrase = what if isinstance(what, str) or index is None else what[index]
+    phrase = description if isinstance(description, str) or index is None else description[index]
     subject = f"{which} ({phrase})" if phrase else which
     reason = os.strerror(number) + (f": {text}" if text else "")
     return RefusedError(f"the kernel rejected {subject}: {reason}", number, index, needs)

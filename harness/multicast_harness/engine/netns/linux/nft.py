@@ -128,7 +128,7 @@ def attribute(number: int, value: int | str | bytes) -> bytes:
 
 def attributes(*values: Value) -> bytes:
     """Encode values as attributes numbered from 1, omitting any that are None."""
-    return b"".join(attribute(number, one) for number, one in enumerate(values, 1) if one is not None)
+    return b"".join(attribute(number, item) for number, item in enumerate(values, 1) if item is not None)
 
 
 # --- expressions and rules --------------------------------------------------------------------------------

@@ -69,7 +69,7 @@ def isolate() -> None:
 
 def check_isolation() -> None:
     """Raise HostError with a suggested fix if ``isolate`` would fail. This process is not affected."""
-    if has_capabilities() and _may_come_back():
+    if has_capabilities() and _can_reenter_namespace():
         os.close(create_namespace())
         return
     try:
@@ -77,15 +77,15 @@ def check_isolation() -> None:
             (sys.executable, "-c", _TRIAL), capture_output=True, text=True, check=True
         ).stdout
     except OSError as error:
-        what = f"the current user cannot run {sys.executable} ({error.strerror})"
+        message = f"the current user cannot run {sys.executable} ({error.strerror})"
         raise HostError(
-            what, "use a Python interpreter that all users can run, such as /usr/bin/python3"
+            message, "use a Python interpreter that all users can run, such as /usr/bin/python3"
         ) from error
     if found:
         raise HostError(*found.split("\0"))
 
 
-def _may_come_back() -> bool:
+def _can_reenter_namespace() -> bool:
     """Return whether this process may re-enter its network namespace.
 
     Root in a user namespace may not if the network namespace belongs to another user namespace.

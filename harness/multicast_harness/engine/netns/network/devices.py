@@ -61,15 +61,15 @@ from multicast_harness.plan.types.model import (
 from multicast_harness.plan.types.tools import PlanTool
 from multicast_harness.scenario.profiles import DataPlane
 
-_OF_THE_STACK = -1
+_STACK_SOCKET = -1
 """Used instead of a stream number for groups that the network stack joins itself."""
-_QUERIES_WITHIN_S = 0.1
+_FIRST_QUERY_TIMEOUT_S = 0.1
 """The time limit for a Linux bridge's first query, which is sent on the next kernel tick."""
-_FORWARDS_WITHIN_S = 0.2
+_CARRIER_TIMEOUT_S = 0.2
 """The time limit for the kernel to detect a carrier on a busy host (measured: 0.5 ms on an idle host)."""
-_LOOKS_EVERY_S = 0.0005
+_POLL_INTERVAL_S = 0.0005
 """The polling interval for the carrier. Sleeping leaves the CPU free for the kernel to detect it."""
-_CLOCK_OF_TICKS = 6
+_CLOCK_MONOTONIC_COARSE = 6
 """CLOCK_MONOTONIC_COARSE from linux/time.h, which advances once per kernel tick."""
 _TICKS_UNTIL_FIRED = 2
 """A tick may be imminent, so a timer set for the next tick is only certain to have fired after two."""
@@ -125,7 +125,7 @@ class Devices:
         self._queriers: dict[tuple[Dialect, str], RouterQuerier] = {}
         self._emulated: dict[str, EmulatedHost] = {}
         self._forgers: dict[str, Forger] = {}
-        self._vxlans = {one.name: one for one in plan.vxlans}
+        self._vxlans = {vxlan.name: vxlan for vxlan in plan.vxlans}
         self._next_hops = NextHops(plan.hosts, plan.links)
         self._routers: MulticastRouters | None = None
         self._bonded: dict[str, ReportsAgain] = {}
@@ -147,9 +147,9 @@ class Devices:
         self._set_neighbours(tuple(host.name for host in self._plan.hosts))
         for switch in self._plan.switches:
             self._switches[switch.name] = self._driver(switch)
-        self._plug_in_what_stands_by()
+        self._bring_up_standby_links()
         self._bring_up_open_vswitches()
-        self._equip_hosts()
+        self._create_host_helpers()
         self._routers = MulticastRouters(self._plan, self._loop, self.enter_host)
         for host in self._plan.hosts:
             if host.firewall and not host.node:
@@ -157,7 +157,7 @@ class Devices:
                     firewall.set_up(host)
         self._snoop()
 
-    def _plug_in_what_stands_by(self) -> None:
+    def _bring_up_standby_links(self) -> None:
         """Bring up the standby links of bonds. They would form loops before the bonds have their rules."""
         links = [link for link in self._plan.links if link.up and link.blocked]
         for link in links:
@@ -175,16 +175,18 @@ class Devices:
         bridges = [driver for driver in self._switches.values() if isinstance(driver, KernelBridge)]
         for bridge in bridges:
             bridge.listen()
-        tick_s = time.clock_getres(_CLOCK_OF_TICKS)
+        tick_s = time.clock_getres(_CLOCK_MONOTONIC_COARSE)
         # End the wait halfway between two ticks, so that rounding cannot affect its length.
-        fired_s = time.clock_gettime(_CLOCK_OF_TICKS) + (_TICKS_UNTIL_FIRED - 0.5) * tick_s
-        while bridges and time.clock_gettime(_CLOCK_OF_TICKS) < fired_s:
+        fired_s = time.clock_gettime(_CLOCK_MONOTONIC_COARSE) + (_TICKS_UNTIL_FIRED - 0.5) * tick_s
+        while bridges and time.clock_gettime(_CLOCK_MONOTONIC_COARSE) < fired_s:
             self._loop.poll(tick_s)
 
-    def _equip_hosts(self) -> None:
+    def _create_host_helpers(self) -> None:
         """Create the per-host helpers: queriers, emulated stacks, forgers and failover reporters."""
         forging = {action.target for action in self._plan.actions if action.kind is ActionKind.FORGE}
-        behind_bonds = {name for one in self._plan.switches if one.is_bond for name in self._behind(one.name)}
+        behind_bonds = {
+            name for switch in self._plan.switches if switch.is_bond for name in self._behind(switch.name)
+        }
         for host in self._plan.hosts:
             name = host.name
             bonded = name in behind_bonds
@@ -239,12 +241,14 @@ class Devices:
         The start order ensures that every switch receives the first query.
         """
         if names is None:
-            names = frozenset(one.name for one in self._plan.switches)
-        for switch in in_order_of_querying(one for one in self._plan.switches if one.name in names):
+            names = frozenset(switch.name for switch in self._plan.switches)
+        for switch in in_order_of_querying(
+            candidate for candidate in self._plan.switches if candidate.name in names
+        ):
             driver = self._switches[switch.name]
             driver.start()
             if isinstance(driver, KernelBridge):  # otherwise the next querier would query first
-                self._loop.wait_until(driver.has_begun, self._loop.now() + _QUERIES_WITHIN_S)
+                self._loop.wait_until(driver.has_begun, self._loop.now() + _FIRST_QUERY_TIMEOUT_S)
         for querier in self._at_start():
             if self._plan.host(querier[1]).switch in names:
                 self._queriers[querier].start()
@@ -299,7 +303,9 @@ class Devices:
 
     def ports_of(self, device: str) -> tuple[str, ...]:
         """Return the names of the connected interfaces in the namespace of a switch or host."""
-        ports = tuple(port.name for one in self._plan.switches if one.name == device for port in one.ports)
+        ports = tuple(
+            port.name for switch in self._plan.switches if switch.name == device for port in switch.ports
+        )
         return ports or tuple(host.interface for host in self._plan.hosts if device in {host.name, host.node})
 
     def members_of(self, group: Address) -> dict[str, list[str]]:
@@ -328,12 +334,12 @@ class Devices:
 
     def queriers_heard(self) -> bool:
         """Return whether every initially enabled host querier has sent a query or yielded to another."""
-        up = (self._queriers[one] for one in self._at_start() if self._plan.host(one[1]).up)
+        up = (self._queriers[key] for key in self._at_start() if self._plan.host(key[1]).up)
         return all(querier.is_settled for querier in up)
 
     def unheard(self) -> str:
         """Describe the hosts that have not sent a query yet, for use in a timeout message."""
-        silent = [one[1] for one in self._at_start() if not self._queriers[one].is_settled]
+        silent = [key[1] for key in self._at_start() if not self._queriers[key].is_settled]
         return f"the first query from {', '.join(dict.fromkeys(silent))}"
 
     def _at_start(self) -> tuple[tuple[Dialect, str], ...]:
@@ -353,7 +359,7 @@ class Devices:
     def join_own_groups(self) -> None:
         """Make hosts report their stacks' own groups again, since the first reports preceded snooping."""
         mld = (switch.behaviour.get(Dialect.MLD) for switch in self._plan.switches)
-        if not any(one is not None and one.snooping for one in mld):
+        if not any(config is not None and config.snooping for config in mld):
             return
         for host in self._plan.hosts:
             emulated = self._emulated.get(host.name)
@@ -361,7 +367,7 @@ class Devices:
                 self._fabric.renew_addresses(host.name)
                 continue
             for group in host.own_groups:
-                emulated.want(_OF_THE_STACK, group, EVERY_SOURCE)
+                emulated.want(_STACK_SOCKET, group, EVERY_SOURCE)
 
     def last_due_s(self) -> float | None:
         """Return the departure time of the last frame queued on any link, or None if there is none."""
@@ -380,9 +386,9 @@ class Devices:
         """Emit records for frames that switches, routers or the relay dropped because of host load."""
         for switch in self._switches.values():
             switch.report_drops()
-        for who, reader in (("the relay", self._cables), ("a router", self._routers)):
+        for reader_name, reader in (("the relay", self._cables), ("a router", self._routers)):
             if reader is not None and (lost := reader.newly_dropped()):
-                self._emit(Impaired(at_s=self._clock.now(), what="socket", count=lost, host=who))
+                self._emit(Impaired(at_s=self._clock.now(), what="socket", count=lost, host=reader_name))
 
     # --- changes ------------------------------------------------------------------------------------------
 
@@ -456,19 +462,19 @@ class Devices:
         for end in ports:
             self._fabric.set_link(end.device, end.port, up=up)
         if up:
-            self._let_forward(ports)
+            self._wait_until_forwarding(ports)
             for end in ports:
                 self._fabric.start_queues(end.device, end.port)
         for end in ports:
             self._switches[end.device].port_changed(end.port, up=up)
 
-    def _let_forward(self, ports: Iterable[End]) -> None:
+    def _wait_until_forwarding(self, ports: Iterable[End]) -> None:
         """Block until these ports forward. Events that fall due meanwhile are delayed and reported late."""
-        limit_s = self._loop.now() + _FORWARDS_WITHIN_S
+        limit_s = self._loop.now() + _CARRIER_TIMEOUT_S
         while self._loop.now() < limit_s:
             if all(self._fabric.forwards(end.device, end.port) for end in ports):
                 return
-            time.sleep(_LOOKS_EVERY_S)
+            time.sleep(_POLL_INTERVAL_S)
 
     def impair(self, ends: Iterable[ImpairedEnd]) -> None:
         """Replace the impairments for frames that leave these link ends."""
@@ -549,11 +555,11 @@ class Devices:
         """Yield every unicast destination that a router may have to forward to."""
         for tool in self._plan.tools:
             if tool.unicasts:
-                yield from ((address_of(one, tool), one) for one in map(self._plan.host, tool.parties))
+                yield from ((address_of(party, tool), party) for party in map(self._plan.host, tool.parties))
         for stream in self._plan.streams:
             if stream.cast is Cast.UNICAST:
                 receivers = map(self._plan.host, stream.receivers)
-                yield from ((one.unicast_for(stream.group), one) for one in receivers)
+                yield from ((receiver.unicast_for(stream.group), receiver) for receiver in receivers)
 
     def _set_neighbours_of_tool(self, name: str, tool: PlanTool) -> None:
         others = (self._plan.host(other) for other in tool.parties if other != name)

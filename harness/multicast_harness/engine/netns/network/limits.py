@@ -48,7 +48,7 @@ HOSTS_OF_A_LAB = 5000
 """The maximum number of namespaces that one host can be expected to support."""
 PORTS_OF_A_BRIDGE = 1023
 """BR_MAX_PORTS - 1: the kernel refuses the 1024th port (EXFULL)."""
-_FIXED_IN_A_BRIDGE = (
+_FIXED_BRIDGE_SETTINGS = (
     *("lookup", "checks", "any_source_in_ssm", "most_groups_per_port", "above_most_groups"),
     *("floods_link_groups", "newest_version"),
     *("learn_router_from_pim", "relay_reports_to", "relay_records_to", "report_suppression"),
@@ -135,7 +135,7 @@ def _switch_timers(plan: Plan, switch: PlanSwitch, *, leaves: bool) -> Iterator[
     for behaviour in _behaviours(plan, switch):
         if not behaviour.snooping:
             continue
-        of, under = _of(behaviour.dialect), _under(behaviour.dialect)
+        of, under = _of(behaviour.dialect), _settings_path(behaviour.dialect)
         yield TimerLimit(
             owner=switch.name,
             name=f"{of}membership interval",
@@ -177,7 +177,7 @@ def _of(dialect: Dialect) -> str:
     return "MLD " if dialect is Dialect.MLD else ""
 
 
-def _under(dialect: Dialect) -> tuple[str, ...]:
+def _settings_path(dialect: Dialect) -> tuple[str, ...]:
     """Return the key path of a switch's settings for a protocol."""
     return ("mld",) if dialect is Dialect.MLD else ()
 
@@ -300,15 +300,15 @@ def _unsupported(plan: Plan) -> Iterator[str]:
                 "differently, use a profile that supports it, such as class-b or class-c"
             )
         if bridge:
-            yield from _not_of_a_bridge(switch.name, behaviours)
+            yield from _unsupported_bridge_settings(switch.name, behaviours)
 
 
-def _not_of_a_bridge(name: str, behaviours: tuple[SnoopingConfig, ...]) -> Iterator[str]:
+def _unsupported_bridge_settings(name: str, behaviours: tuple[SnoopingConfig, ...]) -> Iterator[str]:
     """Yield a message if settings that the kernel bridge cannot change differ from its defaults."""
     shipped = load(DataPlane.LINUX_BRIDGE.value)
     changed = [
         key
-        for key in _FIXED_IN_A_BRIDGE
+        for key in _FIXED_BRIDGE_SETTINGS
         if any(getattr(behaviour, key) != getattr(shipped, key) for behaviour in behaviours)
     ]
     if any(behaviour.refused_groups for behaviour in behaviours):

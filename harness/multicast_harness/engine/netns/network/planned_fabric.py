@@ -31,13 +31,13 @@ def _switch_spec(switch: PlanSwitch, plan: Plan) -> SwitchSpec:
     link_local = own.address if own is not None and switch.data_plane is DataPlane.LINUX_BRIDGE else None
     if isinstance(link_local, IPv6Address) and not link_local.is_unspecified:
         return SwitchSpec(name=switch.name, mac=switch.mac, mtu=switch.mtu, link_local=link_local)
-    is_vxlan = any(one.name == switch.name for one in plan.vxlans)
+    is_vxlan = any(vxlan.name == switch.name for vxlan in plan.vxlans)
     bridged = switch.data_plane is not DataPlane.OPENVSWITCH and not is_vxlan
     return SwitchSpec(name=switch.name, mac=switch.mac, mtu=switch.mtu, bridged=bridged)
 
 
 def _host_spec(host: PlanHost, plan: Plan, routes: Routes) -> HostSpec:
-    others = [one.name for one in plan.hosts if host.node and one.node == host.node]
+    others = [other.name for other in plan.hosts if host.node and other.node == host.node]
     port = next(port for port in plan.switch(host.switch).ports if port.name == host.port)
     return HostSpec(
         name=host.name,

@@ -22,7 +22,7 @@ FRAMES_A_SECOND = 10_000
 def _short_delays(plan: Plan) -> Iterator[tuple[str, Impairment]]:
     """Yield each link and impairment whose delay is below the minimum at the plan's speed."""
     names = {end: cable_words((cable,)) for cable in plan.relayed for end in cable}
-    changed = (one for action in plan.actions for one in action.impaired)
+    changed = (impaired for action in plan.actions for impaired in action.impaired)
     for impaired in (*plan.impaired, *changed):
         for impairment in impaired.impairments:
             if 0 < impairment.delay_s / plan.speed < DELAY_FLOOR_S * 0.999:
@@ -31,17 +31,17 @@ def _short_delays(plan: Plan) -> Iterator[tuple[str, Impairment]]:
 
 def refusals(plan: Plan) -> Iterator[str]:
     """Yield a message for each part of the plan that the relay cannot handle."""
-    told: dict[str, None] = {}
+    messages: dict[str, None] = {}
     for cable, impairment in _short_delays(plan):
         fastest = impairment.delay_s / DELAY_FLOOR_S
         cure = f"use speed {fastest:.4g} or less" if fastest >= 1 else "increase the delay"
         real_s = impairment.delay_s / plan.speed
-        told[
+        messages[
             f"link {cable}: the delay of {impairment.delay_s:g} s becomes {real_s:.3g} s at speed "
             f"{plan.speed:g}, which is below the minimum of {DELAY_FLOOR_S:g} s (delayed frames can be "
             f"forwarded up to 1 ms late); {cure}"
         ] = None
-    yield from told
+    yield from messages
     total = sum(_frames(plan, ends) for ends in plan.relayed)
     if total > FRAMES_A_SECOND:
         yield (

@@ -18,10 +18,10 @@ from multicast_harness.engine.netns.linux.error_hints import refused
 from multicast_harness.errors import ExitCode, HarnessError
 from multicast_harness.net.sockets.loop import Loop
 
-_WAITING = 16
-_READS_WITHIN_S = 1.0
+_BACKLOG = 16
+_SEND_TIMEOUT_S = 1.0
 """The timeout for a client to read its response. The lab must get back to serving its network."""
-_LONGEST_REQUEST = 1 << 20
+_MAX_REQUEST_BYTES = 1 << 20
 
 Answer = tuple[Message, tuple[int, ...]]
 Answers = Mapping[str, Callable[[Message], Answer]]
@@ -43,7 +43,7 @@ class Visitors:
     def listen(self, address: socket.socket) -> None:
         """Listen on an additional socket that is bound to the lab's address in some network namespace."""
         address.setblocking(False)
-        address.listen(_WAITING)
+        address.listen(_BACKLOG)
         self._listening.append(address)
         self._loop.watch(address.fileno(), lambda: self._accept(address))
 
@@ -70,13 +70,13 @@ class Visitors:
     def _read(self, sock: socket.socket) -> None:
         _, request = self._asking[sock.fileno()]
         try:
-            data = sock.recv(_LONGEST_REQUEST)
+            data = sock.recv(_MAX_REQUEST_BYTES)
         except BlockingIOError:
             return
         except OSError:
             data = b""
         request += data
-        if data and not request.endswith(b"\n") and len(request) <= _LONGEST_REQUEST:
+        if data and not request.endswith(b"\n") and len(request) <= _MAX_REQUEST_BYTES:
             return
         self._loop.unwatch(sock.fileno())
         del self._asking[sock.fileno()]
@@ -91,15 +91,15 @@ class Visitors:
     def _answer(self, sock: socket.socket, request: bytes) -> None:
         descriptors: tuple[int, ...] = ()
         try:
-            asked = messages.read(request)
-            said, descriptors = self._answers[asked["do"]](asked)
+            message = messages.read(request)
+            response, descriptors = self._answers[message["do"]](message)
         except HarnessError as error:
-            said = {"error": str(error), "exit_code": error.exit_code}
+            response = {"error": str(error), "exit_code": error.exit_code}
         except OSError as error:
-            said = {"error": str(refused(error)), "exit_code": ExitCode.HOST_CANNOT}
+            response = {"error": str(refused(error)), "exit_code": ExitCode.HOST_CANNOT}
         except Exception as error:  # noqa: BLE001  a bug must not shut down the user's lab
             traceback.print_exc()
-            said = {"error": f"internal error: {error!r}", "exit_code": ExitCode.INTERNAL}
-        sock.settimeout(_READS_WITHIN_S)
+            response = {"error": f"internal error: {error!r}", "exit_code": ExitCode.INTERNAL}
+        sock.settimeout(_SEND_TIMEOUT_S)
         with suppress(OSError):
-            messages.send(sock, said, descriptors)
+            messages.send(sock, response, descriptors)

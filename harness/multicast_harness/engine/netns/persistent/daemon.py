@@ -65,12 +65,12 @@ class HeldLab:
         self._visitors = Visitors(
             loop,
             {
-                "about": self._about,
+                "about": self._status,
                 "enter": self._enter,
-                "look": self._look,
+                "look": self._capture_point,
                 "change": self._change,
                 "steps": self._steps,
-                "traffic": self._play,
+                "traffic": self._control_streams,
                 "end": self._end,
             },
         )
@@ -91,9 +91,9 @@ class HeldLab:
 
     # --- status requests ----------------------------------------------------------------------------------
 
-    def _about(self, asked: Message) -> Answer:
-        del asked
-        said = {
+    def _status(self, request: Message) -> Answer:
+        del request
+        response = {
             "name": self._keep.name,
             "scenario": self._built.name,
             "file": str(self._built.file.absolute()),
@@ -105,17 +105,17 @@ class HeldLab:
             "routers": [host.name for host in self._built.routers if not host.node],
             "switches": list(dict.fromkeys(switch.chassis for switch in self._built.switches)),
         }
-        return said, ()
+        return response, ()
 
-    def _steps(self, asked: Message) -> Answer:
-        del asked
+    def _steps(self, request: Message) -> Answer:
+        del request
         return {"timeline": self._scenario.text()}, ()
 
     # --- namespace access ---------------------------------------------------------------------------------
 
-    def _enter(self, asked: Message) -> Answer:
+    def _enter(self, request: Message) -> Answer:
         """Return the namespaces of a device's sandbox."""
-        device, network = self._door(asked["device"])
+        device, network = self._resolve_device(request["device"])
         kinds = {"user": self._user, **self._rooms.enter(device, network)}
         if device not in self._entered:
             self._entered.add(device)
@@ -123,21 +123,22 @@ class HeldLab:
                 self._visitors.listen(addresses.bind(self._keep.name))
         return {"device": device, "kinds": list(kinds)}, tuple(kinds.values())
 
-    def _look(self, asked: Message) -> Answer:
+    def _capture_point(self, request: Message) -> Answer:
         """Return the namespaces and port for a capture, which does not enter the device's whole sandbox."""
-        name, _, port = asked["place"].partition(":")
-        device, network = self._door(name)
+        name, _, port = request["place"].partition(":")
+        device, network = self._resolve_device(name)
         ports = self._devices.ports_of(device)
         if not port and len(ports) > 1:
             raise StepError(
-                f"{device} has several ports; specify one of: {listed(f'{device}:{one}' for one in ports)}"
+                f"{device} has several ports; specify one of: "
+                f"{listed(f'{device}:{other}' for other in ports)}"
             )
         port = meant(port, ports, f"port of {device}") if port else ports[0]
         processes = self._rooms.enter(device, network)["pid"]
         kinds = {"user": self._user, "pid": processes, "net": network}
         return {"device": device, "port": port, "kinds": list(kinds)}, tuple(kinds.values())
 
-    def _door(self, word: str) -> tuple[str, int]:
+    def _resolve_device(self, word: str) -> tuple[str, int]:
         """Resolve a device name and return it with its network namespace. Raises UnknownNameError."""
         doors = self._devices.namespaces()
         device = meant(word, doors, "node or switch")
@@ -145,28 +146,28 @@ class HeldLab:
 
     # --- changes ------------------------------------------------------------------------------------------
 
-    def _change(self, asked: Message) -> Answer:
+    def _change(self, request: Message) -> Answer:
         """Execute steps at the current time. Reply with the executed and pending actions and any warnings."""
         now_s = math.ceil(self._clock.now() * 1000) / 1000  # the precision used in the timeline
-        scenario = self._scenario.with_steps(asked["steps"], now_s, self._plan)
+        scenario = self._scenario.with_steps(request["steps"], now_s, self._plan)
         plan = replace(scenario.plan(), speed=self._built.speed, seed=self._built.seed)
         self._check(plan)
         self._scenario = scenario
         done = self._follow(plan, now_s)
-        own = {step.where.file for step in scenario.steps[-len(asked["steps"]) :]}
+        own = {step.where.file for step in scenario.steps[-len(request["steps"]) :]}
         return {
             "done": [action.text for action in done],
             "later": [
                 {"text": action.text, "in_s": round(action.at_s - now_s, 3)}
                 for action in plan.actions[self._carried_out :]
             ],
-            "warnings": [one.message for one in plan.warnings if one.file in own],
+            "warnings": [warning.message for warning in plan.warnings if warning.file in own],
         }, ()
 
     def _check(self, plan: Plan) -> None:
         """Raise StepError if the lab was not built to support a change."""
-        if told := refusals(plan):
-            raise StepError("\n".join(dict.fromkeys(told)))
+        if problems := refusals(plan):
+            raise StepError("\n".join(dict.fromkeys(problems)))
         if missing := set(plan.relayed) - set(self._built.relayed):
             first, second = min(missing, key=str)
             raise StepError(
@@ -174,8 +175,8 @@ class HeldLab:
                 "delay, jitter, duplication or a rate limit, start the lab with: mcast up --delays FILE"
             )
         before, after = (
-            [(host.name, host.address6, host.emulated.keys()) for host in one.hosts]
-            for one in (self._built, plan)
+            [(host.name, host.address6, host.emulated.keys()) for host in candidate.hosts]
+            for candidate in (self._built, plan)
         )
         if before != after:
             raise StepError(
@@ -204,19 +205,19 @@ class HeldLab:
             except (HarnessError, OSError) as error:  # no client is waiting, and the lab remains usable
                 print(error, flush=True)  # noqa: T201  into the lab's log
 
-    def _play(self, asked: Message) -> Answer:
+    def _control_streams(self, request: Message) -> Answer:
         """Start or stop the named streams (default: all), and reply with their state and deliveries."""
         acts: dict[str, Callable[[list[str]], None]] = {
             "start": self._streams.start,
             "stop": self._streams.stop,
         }
-        names = [meant(word, self._streams.names, "stream") for word in asked.get("streams", ())]
-        if (act := acts.get(asked.get("act", ""))) is not None:
+        names = [meant(word, self._streams.names, "stream") for word in request.get("streams", ())]
+        if (act := acts.get(request.get("act", ""))) is not None:
             act(names or list(self._streams.names))
-        told = self._streams.told()
-        return {"streams": [one for one in told if not names or one["name"] in names]}, ()
+        states = self._streams.told()
+        return {"streams": [state for state in states if not names or state["name"] in names]}, ()
 
-    def _end(self, asked: Message) -> Answer:
+    def _end(self, request: Message) -> Answer:
         """Shut down the lab, as Ctrl-C does."""
-        del asked
+        del request
         raise KeyboardInterrupt

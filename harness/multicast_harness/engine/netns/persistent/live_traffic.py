@@ -15,9 +15,9 @@ from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import Cast, Plan, PlanStream
 
-_REMEMBERED = 10
+_HISTORY_LENGTH = 10
 """The number of recent datagrams that are evaluated for each sender."""
-_ON_THE_WAY_S = 0.2
+_IN_TRANSIT_S = 0.2
 """Real seconds during which a datagram may still be in transit. Arrivals are flushed ten times a second."""
 
 Heard = dict[tuple[int, str], dict[int, tuple[float, set[str]]]]
@@ -28,9 +28,9 @@ class Deliveries:
     """Tracks which hosts received the most recent datagrams of each sender."""
 
     def __init__(self, plan: Plan) -> None:
-        self._on_the_way_s = _ON_THE_WAY_S * plan.speed
+        self._on_the_way_s = _IN_TRANSIT_S * plan.speed
         self._kept = {
-            stream.number: _REMEMBERED + 1 + math.ceil(self._on_the_way_s / stream.period_s)
+            stream.number: _HISTORY_LENGTH + 1 + math.ceil(self._on_the_way_s / stream.period_s)
             for stream in plan.streams
         }
         self._heard: Heard = {}
@@ -41,7 +41,7 @@ class Deliveries:
         def both(record: Record) -> None:
             match record:
                 case Sent():
-                    for sequence in range(record.first, record.first + record.count)[-_REMEMBERED:]:
+                    for sequence in range(record.first, record.first + record.count)[-_HISTORY_LENGTH:]:
                         self._note(record.stream, record.sender, sequence, record.at_s)
                 case Arrived():
                     self._note(record.stream, record.sender, record.sequence, record.at_s).update(
@@ -73,10 +73,10 @@ class Deliveries:
         """
         sent = self._heard.get((stream.number, sender), {})
         over = [hosts for at_s, hosts in sent.values() if at_s <= now_s - self._on_the_way_s]
-        heard = over[-_REMEMBERED:]
-        if not heard:
+        recent = over[-_HISTORY_LENGTH:]
+        if not recent:
             return " " * len(stream.receivers)
-        all_, some = set.intersection(*heard), set.union(*heard)
+        all_, some = set.intersection(*recent), set.union(*recent)
         return "".join(
             " " if name == sender else "#" if name in all_ else "+" if name in some else "."
             for name in stream.receivers

@@ -26,9 +26,9 @@ from multicast_harness.plan.types.model import Plan
 
 _OWN_FILES = Path("/run/mcast")
 _PRIVATE = ("/run", "/dev/shm", "/var/lib/corosync")  # noqa: S108  replaced by private mounts
-_ANSWERS_WITHIN_S = 10.0
+_RESPONSE_TIMEOUT_S = 10.0
 _MESSAGE_SIZE = 1 << 16
-_LONGEST_NAME = 64
+_MAX_HOSTNAME_LENGTH = 64
 _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
 CURE = (
     "use a kernel with CONFIG_PID_NS and CONFIG_UTS_NS; in a container, also grant permission to mount "
@@ -52,7 +52,7 @@ class Rooms:
         Raises HostError if the kernel cannot provide the namespaces.
         """
         if self._warden is None:
-            self._warden, self._processes = _begin(self._hosts)
+            self._warden, self._processes = _start_warden(self._hosts)
         if device not in self._made:
             socket.send_fds(self._warden, [device.encode()], [network])
             self._made[device] = dict(zip(("mnt", "uts"), _receive(self._warden, 2), strict=True))
@@ -79,7 +79,7 @@ def hosts_file(plan: Plan) -> str:
     return "".join(f"{line}\n" for line in lines)
 
 
-def _begin(hosts: str) -> tuple[socket.socket, int]:
+def _start_warden(hosts: str) -> tuple[socket.socket, int]:
     """Start the warden. Return its control socket and a descriptor of its PID namespace."""
     here, there = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     # Unsharing a PID namespace affects all future children, so do it in a short-lived child process.
@@ -88,14 +88,14 @@ def _begin(hosts: str) -> tuple[socket.socket, int]:
         try:
             kernel.unshare(kernel.CLONE_NEWPID)
             if not os.fork():
-                _be_warden(there, hosts)
+                _run_warden(there, hosts)
         except OSError as error:
             there.send(_failure(error))
         finally:
             os._exit(0)
     there.close()
     os.waitpid(between, 0)
-    here.settimeout(_ANSWERS_WITHIN_S)
+    here.settimeout(_RESPONSE_TIMEOUT_S)
     try:
         (processes,) = _receive(here, 1)
     except HostError:
@@ -107,24 +107,24 @@ def _begin(hosts: str) -> tuple[socket.socket, int]:
 def _receive(warden: socket.socket, count: int) -> list[int]:
     """Return the descriptors in the warden's response. Raises HostError if it reports a failure."""
     try:
-        said, descriptors, _, _ = socket.recv_fds(warden, _MESSAGE_SIZE, count)
+        response, descriptors, _, _ = socket.recv_fds(warden, _MESSAGE_SIZE, count)
     except TimeoutError:
-        said, descriptors = b"the sandbox process did not respond", []
+        response, descriptors = b"the sandbox process did not respond", []
     if len(descriptors) != count:
-        why = said.decode(errors="replace") or "the sandbox process exited"
+        why = response.decode(errors="replace") or "the sandbox process exited"
         raise HostError(f"cannot run programs on the devices of this lab: {why}", CURE)
     return descriptors
 
 
 def _failure(error: OSError) -> bytes:
-    what = f"{error.filename}: " if error.filename else ""
-    return f"{what}{error.strerror}".encode()
+    prefix = f"{error.filename}: " if error.filename else ""
+    return f"{prefix}{error.strerror}".encode()
 
 
 # --- the warden ---------------------------------------------------------------------------------------------
 
 
-def _be_warden(asked: socket.socket, hosts: str) -> NoReturn:
+def _run_warden(control: socket.socket, hosts: str) -> NoReturn:
     """Create sandboxes on request until the lab's process exits, without keeping its descriptors open."""
     try:
         gc.disable()  # finalisers of inherited objects must not close reused descriptors
@@ -134,16 +134,16 @@ def _be_warden(asked: socket.socket, hosts: str) -> NoReturn:
         with suppress(OSError):
             os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
             os.setpriority(os.PRIO_PROCESS, 0, 0)
-        _close_all_but(asked.fileno())
+        _close_all_but(control.fileno())
         processes = os.open("/proc/self/ns/pid", os.O_RDONLY)
-        socket.send_fds(asked, [b"ready"], [processes])
+        socket.send_fds(control, [b"ready"], [processes])
         os.close(processes)
         while True:
-            name, descriptors, _, _ = socket.recv_fds(asked, _MESSAGE_SIZE, 1)
+            name, descriptors, _, _ = socket.recv_fds(control, _MESSAGE_SIZE, 1)
             if not name:
                 break
             if not os.fork():
-                _be_builder(asked, name.decode(), hosts, descriptors[0])
+                _run_builder(control, name.decode(), hosts, descriptors[0])
             os.close(descriptors[0])
     finally:
         os._exit(0)
@@ -155,23 +155,23 @@ def _close_all_but(kept: int) -> None:
     os.closerange(kept + 1, os.sysconf("SC_OPEN_MAX"))
 
 
-def _be_builder(asked: socket.socket, name: str, hosts: str, network: int) -> NoReturn:
+def _run_builder(control: socket.socket, name: str, hosts: str, network: int) -> NoReturn:
     """Create one sandbox and send its namespace descriptors, which keep it alive without a process."""
     try:
         kernel.setns(network, kernel.CLONE_NEWNET)
         kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWUTS)
-        _furnish(name, hosts)
+        _set_up_sandbox(name, hosts)
         namespaces = [os.open(f"/proc/self/ns/{kind}", os.O_RDONLY) for kind in ("mnt", "uts")]
-        socket.send_fds(asked, [b"made"], namespaces)
+        socket.send_fds(control, [b"made"], namespaces)
     except OSError as error:
-        asked.send(_failure(error))
+        control.send(_failure(error))
     finally:
         os._exit(0)
 
 
-def _furnish(name: str, hosts: str) -> None:
+def _set_up_sandbox(name: str, hosts: str) -> None:
     """Set up the host name, mounts and loopback interface in this process's namespaces."""
-    socket.sethostname(name[:_LONGEST_NAME])
+    socket.sethostname(name[:_MAX_HOSTNAME_LENGTH])
     kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)  # do not propagate mounts to the host
     for folder in _PRIVATE:
         if Path(folder).is_dir():

@@ -31,7 +31,7 @@ from multicast_harness.engine.netns.switches.passthrough import WithoutTables
 from multicast_harness.plan.types.model import PlanSwitch
 
 _TABLE = "bond"
-_BEFORE_ALL = -300
+_PRIORITY = -300
 _CHAINS = (("in", Hook.PREROUTING, Meta.NFT_META_IIFNAME), ("out", Hook.FORWARD, Meta.NFT_META_OIFNAME))
 
 
@@ -44,7 +44,7 @@ class BondedCables(WithoutTables):
         with inside(namespace):
             self._socket = NetlinkSocket(NETLINK_NETFILTER)
         made = [new_table(NFPROTO_BRIDGE, _TABLE)]
-        made += [new_chain(NFPROTO_BRIDGE, _TABLE, name, hook, _BEFORE_ALL) for name, hook, _ in _CHAINS]
+        made += [new_chain(NFPROTO_BRIDGE, _TABLE, name, hook, _PRIORITY) for name, hook, _ in _CHAINS]
         self._socket.transaction((*made, *self._rules(carrying)), self.name, needs=error_hints.DATA_PLANE)
 
     def carry(self, cables: Iterable[str]) -> None:

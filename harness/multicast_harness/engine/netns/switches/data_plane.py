@@ -147,7 +147,7 @@ class DataPlane:
         mode = LayerForwarding(snooping=snooping, unregistered=unregistered, settings=settings)
         before, layer = self._modes[dialect], LAYERS[dialect]
         change: Uses = {}
-        if _keys_follow(before.settings) != _keys_follow(settings):
+        if _key_format(before.settings) != _key_format(settings):
             for entry, sources in self._members.items():
                 if layer_of(entry[0]) is layer:
                     _count(change, keys_of(entry, sources, before), -1)
@@ -178,7 +178,7 @@ class DataPlane:
         membership. ``routers`` maps (dialect, port) to whether the port is a router port for that protocol.
         Raises RefusedError.
         """
-        wanted = {entry: _some(sources) for entry, sources in (members or {}).items()}
+        wanted = {entry: _non_empty(sources) for entry, sources in (members or {}).items()}
         lines = routers or {}
         change = self._change_of_members(wanted)
         for (dialect, port), present in lines.items():
@@ -238,7 +238,11 @@ class DataPlane:
 
         def messages(some: dict[tuple[str, bool], list[bytes]], *, registered_first: bool) -> list[bytes]:
             order = sorted(some, key=lambda which: (which[0] in _REGISTERED) != registered_first)
-            return [one for name, add in order for one in _elements(name, add=add).messages(some[name, add])]
+            return [
+                message
+                for name, add in order
+                for message in _elements(name, add=add).messages(some[name, add])
+            ]
 
         return messages(more, registered_first=False), messages(fewer, registered_first=True)
 
@@ -254,7 +258,7 @@ class DataPlane:
         self._socket.close()
 
 
-def _keys_follow(settings: ForwardingSettings) -> tuple[Lookup, bool]:
+def _key_format(settings: ForwardingSettings) -> tuple[Lookup, bool]:
     """Return the settings that determine the format of the set keys."""
     return settings.lookup, settings.source_filtering
 
@@ -264,7 +268,7 @@ def _count(uses: Uses, keys: Iterable[SetKey], number: int) -> None:
         uses[key] = uses.get(key, 0) + number
 
 
-def _some(sources: SourceFilter | None) -> SourceFilter | None:
+def _non_empty(sources: SourceFilter | None) -> SourceFilter | None:
     """Return the filter, or None if it passes no source (a non-member, RFC 9776 section 4.2.13)."""
     if sources is None or sources.sources or sources.mode is FilterMode.EXCLUDE:
         return sources

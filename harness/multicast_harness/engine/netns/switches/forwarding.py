@@ -237,7 +237,11 @@ def rules_of(layer: Layer, mode: LayerForwarding) -> tuple[Rule, ...]:
     if not mode.snooping:
         kept = tuple((*port, verdict(DROP)) for port in spared) if none_at_all else ()
         return (not_to_group, *kept) if kept else ()
-    kept = tuple((*port, *one, verdict(DROP)) for port in spared for one in always) if none_at_all else ()
+    kept = (
+        tuple((*port, *condition, verdict(DROP)) for port in spared for condition in always)
+        if none_at_all
+        else ()
+    )
     passed = (*kept, *((*condition, verdict(ACCEPT)) for condition in always), not_to_group)
     group, groups = _group(layer, by_mac=by_mac), layer.name(SetName.GROUP_MACS if by_mac else SetName.GROUPS)
     registered = (group, in_set(groups), verdict(DROP))

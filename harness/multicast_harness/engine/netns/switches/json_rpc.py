@@ -96,7 +96,7 @@ class JsonRpc:
         try:
             self._socket.sendall(json.dumps(message).encode())
         except OSError as error:
-            raise self._gone(error.strerror or "") from error
+            raise self._connection_lost(error.strerror or "") from error
 
     def _readable(self, timeout_s: float) -> bool:
         return bool(select.select([self._socket], [], [], timeout_s)[0])
@@ -105,9 +105,9 @@ class JsonRpc:
         try:
             data = self._socket.recv(_RECEIVE)
         except OSError as error:
-            raise self._gone(error.strerror or "") from error
+            raise self._connection_lost(error.strerror or "") from error
         if not data:
-            raise self._gone("connection closed by peer")
+            raise self._connection_lost("connection closed by peer")
         self._text += self._characters.decode(data)
         while self._text:
             try:
@@ -126,7 +126,7 @@ class JsonRpc:
                 Answer(request=message["id"], result=message["result"], error=message["error"])
             )
 
-    def _gone(self, why: str) -> LabError:
+    def _connection_lost(self, why: str) -> LabError:
         return LabError(f"lost the connection to {self._name}: {why}")
 
 

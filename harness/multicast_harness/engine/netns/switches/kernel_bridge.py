@@ -58,8 +58,8 @@ _ROUTER_PORT_PERMANENT, _ROUTER_PORT_LEARNED = 2, 1
 _READ = Cause(kind=CauseKind.READ_FROM_LINUX_BRIDGE)
 _REPORTS_OF_A_JOIN = 2
 """The Robustness Variable (RFC 9776 section 8.1) of a Linux host."""
-_LOOKS_AGAIN_AFTER_S = 0.01
-_LOOKS_EVERY_SHARE = 1 / 64
+_RECHECK_DELAY_S = 0.01
+_POLL_FRACTION = 1 / 64
 """The polling interval as a fraction of the querier timeout, which can expire up to an eighth late."""
 _LINK_BODY = 16
 # linux/if_link.h: the attributes of a bridge's RTM_NEWLINK message that identify the querier.
@@ -197,14 +197,14 @@ class KernelBridge:
         )
         for dialect in self._dialects:
             self._journal.forwards(dialect, mode, self._loop.now())
-        self._ask_querier(Cause(kind=CauseKind.CONFIGURED))
+        self._read_querier(Cause(kind=CauseKind.CONFIGURED))
 
     def _enter_static_groups(self) -> None:
         """Add the configured static groups as permanent entries, and remove those no longer configured.
 
         A learned entry must be deleted first, because an existing entry cannot be made permanent.
         """
-        own = [one.static_groups for one in (self._behaviour, self._mld) if one is not None]
+        own = [config.static_groups for config in (self._behaviour, self._mld) if config is not None]
         wanted = dict.fromkeys(static for groups in own for static in groups)
         for static in self._static:
             if static not in wanted:
@@ -322,32 +322,32 @@ class KernelBridge:
                 if intent is Intent.JOIN:
                     self._reports[group, frame.port] = self._reports.get((group, frame.port), 0) + 1
             if isinstance(control.message, membership.Query):
-                look = partial(self._look, Cause(kind=CauseKind.QUERY, address=str(seen.source)))
+                look = partial(self._poll_state, Cause(kind=CauseKind.QUERY, address=str(seen.source)))
                 look()
                 # The tap may have been read before the bridge processed the frame.
-                self._loop.call_at(self._loop.now() + _LOOKS_AGAIN_AFTER_S, look)
-                self._look_when_silent(frame.at_s)
+                self._loop.call_at(self._loop.now() + _RECHECK_DELAY_S, look)
+                self._poll_for_querier_expiry(frame.at_s)
 
-    def _look_when_silent(self, queried_s: float) -> None:
+    def _poll_for_querier_expiry(self, queried_s: float) -> None:
         """Poll for the expiry of the querier, which the kernel does not announce and may process late."""
         interval_s = self._behaviour.other_querier_interval_s / self._clock.speed
         self._queried_s = queried_s
 
         def look_again() -> None:
             if self._queried_s == queried_s and self._queriers and self._behaviour.querier is None:
-                self._look(Cause(kind=CauseKind.QUERIERS_SILENT))
-                self._loop.call_at(self._loop.now() + interval_s * _LOOKS_EVERY_SHARE, look_again)
+                self._poll_state(Cause(kind=CauseKind.QUERIERS_SILENT))
+                self._loop.call_at(self._loop.now() + interval_s * _POLL_FRACTION, look_again)
 
         if interval_s:
             self._loop.call_at(queried_s + interval_s, look_again)
 
-    def _look(self, cause: Cause) -> None:
+    def _poll_state(self, cause: Cause) -> None:
         """Read the state for which the kernel sends no notifications."""
-        self._ask_querier(cause)
+        self._read_querier(cause)
         if self._mld is not None:
             self._note_routers()
 
-    def _ask_querier(self, cause: Cause) -> None:
+    def _read_querier(self, cause: Cause) -> None:
         queriers: dict[Dialect, Address] = {}
         if self._behaviour.snooping:
             queriers = queriers_in(self._fabric.bridge_link(self.name), self._own_addresses())
@@ -361,8 +361,8 @@ class KernelBridge:
 
     def _own_addresses(self) -> dict[Dialect, Address]:
         """Return the bridge's own querier addresses. MLD queries require a link-local address."""
-        behaviours = (one for one in (self._behaviour, self._mld) if one is not None)
-        queriers = (one.standing_querier() for one in behaviours)
+        behaviours = (config for config in (self._behaviour, self._mld) if config is not None)
+        queriers = (config.standing_querier() for config in behaviours)
         return {querier.dialect: querier.address for querier in queriers if querier is not None}
 
     def report_drops(self) -> None:

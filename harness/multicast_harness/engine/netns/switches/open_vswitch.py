@@ -41,7 +41,7 @@ DEFAULT_TABLE_SIZE = 2048
 _ROUTERS = "querier"
 """The text that mdb/show prints instead of a group for a router port."""
 _ROUNDS = 8
-_TAKEN = re.compile(r"packets received: *(\d+)")
+_PACKETS_RECEIVED = re.compile(r"packets received: *(\d+)")
 """Matches the per-thread packet counts in the output of dpif-netdev/pmd-stats-show."""
 _READ = Cause(kind=CauseKind.READ_FROM_OPEN_VSWITCH)
 _CONFIGURED = Cause(kind=CauseKind.CONFIGURED)
@@ -127,12 +127,12 @@ class OpenVSwitch:
     def start(self) -> None:
         """Start running the daemon's clock at the lab's speed and monitoring its tables."""
         self._turned_s = self._loop.now()
-        self._missed = self._not_taken()
+        self._missed = self._unread_frames()
         self._loop.watch(self.vswitchd.control.fileno(), self._read_answers)
         self._loop.watch(self._tap.fileno(), self._read_frames)
         self._note_mode()
         self._note_static_ports((), self._behaviour)
-        self._turn()
+        self._advance_clock()
 
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:  # noqa: ARG002
         """Return whether a port is a member of a group, or does not need to be. Sources are ignored.
@@ -159,7 +159,7 @@ class OpenVSwitch:
             cause = Cause(kind=CauseKind.SNOOPING_SWITCHED_OFF)
             self._follow({}, cause)
             self._forget_queriers(cause)
-        self._look()
+        self._request_tables()
 
     def port_changed(self, port: str, *, up: bool) -> None:
         """Force a table refresh on the next poll. The daemon detects the port change itself."""
@@ -178,7 +178,7 @@ class OpenVSwitch:
         if self._behaviour.snooping:
             self._ask("mdb/flush", BRIDGE)
         self._forget_queriers(Cause(kind=CauseKind.SWITCH_RESTARTED))
-        self._look()
+        self._request_tables()
 
     def catch_up(self) -> None:
         """Wait for enough iterations of the daemon's main loop to forward all pending frames.
@@ -190,20 +190,20 @@ class OpenVSwitch:
 
     def report_lost(self) -> None:
         """Record how many frames the daemon dropped by not reading in time. Call after ``catch_up``."""
-        if (lost := self._not_taken() - self._missed) > 0:
+        if (lost := self._unread_frames() - self._missed) > 0:
             self._journal.lost(lost)
             self._missed += lost
 
-    def _not_taken(self) -> int:
+    def _unread_frames(self) -> int:
         """Return how many frames arrived on the ports but were not read by the daemon."""
         with inside(self._namespace):
             arrived = frames_received(self._ports.values())
         shown = str(self.vswitchd.control.call("dpif-netdev/pmd-stats-show", limit_s=LIMIT_S))
-        return arrived - sum(map(int, _TAKEN.findall(shown)))
+        return arrived - sum(map(int, _PACKETS_RECEIVED.findall(shown)))
 
     # --- monitoring ---------------------------------------------------------------------------------------
 
-    def _turn(self) -> None:
+    def _advance_clock(self) -> None:
         """Advance the daemon's clock to match the lab's clock, and request its tables."""
         if self._closed:
             return
@@ -216,11 +216,11 @@ class OpenVSwitch:
                 self._ask("time/warp", str(ahead_ms))
                 self._turned_s += ahead_ms / 1000 / (self._clock.speed - 1)
             if self._clock.speed != 1 or now >= self._same_until_s:
-                self._look()
+                self._request_tables()
                 self._same_until_s = int(now) + 1
-        self._loop.call_at(now + (LOOKS_EVERY_S if self._clock.speed == 1 else TURN_S), self._turn)
+        self._loop.call_at(now + (LOOKS_EVERY_S if self._clock.speed == 1 else TURN_S), self._advance_clock)
 
-    def _look(self) -> None:
+    def _request_tables(self) -> None:
         """Request the tables, unless snooping is off."""
         self._same_until_s = 0.0  # the response may predate the change that we expect
         if self._behaviour.snooping:
@@ -297,7 +297,7 @@ class OpenVSwitch:
             if isinstance(control.message, membership.Query) and self._behaviour.snooping:
                 elected = self._elections[dialect].hear(control.source, frame.port, frame.at_s)
                 self._note_queriers(dialect, elected)
-        self._look()
+        self._request_tables()
 
     def report_drops(self) -> None:
         """Record how many IGMP and MLD frames the tap has dropped since the last call."""

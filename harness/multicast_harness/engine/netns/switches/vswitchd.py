@@ -92,8 +92,8 @@ class Vswitchd:
         self._folder = Path()
         self._remove: Callable[[], None] = _nothing
         self._daemons: list[subprocess.Popen[bytes]] = []
-        self._complaints = memfd_create(f"stderr of {name}")
-        self._stack.callback(os.close, self._complaints)
+        self._stderr = memfd_create(f"stderr of {name}")
+        self._stack.callback(os.close, self._stderr)
         self._database: JsonRpc | None = None
         self._control: JsonRpc | None = None
         self._configured = 0
@@ -121,7 +121,7 @@ class Vswitchd:
             self._folder = Path(tempfile.mkdtemp(prefix="mcast-ovs-"))
             self._remove = partial(shutil.rmtree, self._folder, ignore_errors=True)
         self._stack.callback(self._remove_files)
-        tool = (_found("ovsdb-tool"), "create", str(self._folder / "conf.db"))
+        tool = (_require_tool("ovsdb-tool"), "create", str(self._folder / "conf.db"))
         try:
             subprocess.run(  # noqa: S603  a known program by its full path, without a shell
                 tool, check=True, capture_output=True, text=True, timeout=LIMIT_S, env=self._environment()
@@ -154,7 +154,7 @@ class Vswitchd:
         shown = str(self.control.call("dpif/show", limit_s=LIMIT_S))
         absent = [name for name, _ in self._ports if f" {name} " not in shown]
         if absent:
-            msg = f"{self.name}: ovs-vswitchd failed to add port {absent[0]}: {self._complained()}"
+            msg = f"{self.name}: ovs-vswitchd failed to add port {absent[0]}: {self._last_errors()}"
             raise HostRefusedError(msg, CURE)
         self._remove_files()
 
@@ -183,12 +183,19 @@ class Vswitchd:
     def _launch(self, program: str, *arguments: str) -> None:
         with inside(self._namespace):
             process = subprocess.Popen(  # noqa: S603  known programs by their full paths, without a shell
-                (_found("setpriv"), "--pdeathsig", "KILL", _found(program), *arguments, *_QUIET),
+                (
+                    _require_tool("setpriv"),
+                    "--pdeathsig",
+                    "KILL",
+                    _require_tool(program),
+                    *arguments,
+                    *_QUIET,
+                ),
                 cwd="/",  # the daemons need a working directory that has a path
                 env=self._environment(),
                 stdin=subprocess.DEVNULL,
-                stdout=self._complaints,
-                stderr=self._complaints,
+                stdout=self._stderr,
+                stderr=self._stderr,
             )
         self._daemons.append(process)
         self._stack.callback(process.wait)
@@ -198,16 +205,16 @@ class Vswitchd:
         try:
             return JsonRpc(self._folder / socket, f"{self.name}: {program}", LIMIT_S)
         except LabError as error:
-            msg = f"{error}; {self._complained()}"
+            msg = f"{error}; {self._last_errors()}"
             raise HostRefusedError(msg, CURE) from error
 
     def _environment(self) -> dict[str, str]:
         folder = str(self._folder)
         return {"PATH": PATH, "LC_ALL": "C", "OVS_RUNDIR": folder, "OVS_LOGDIR": folder, "OVS_DBDIR": folder}
 
-    def _complained(self) -> str:
-        size = os.lseek(self._complaints, 0, os.SEEK_END)
-        lines = os.pread(self._complaints, size, 0).decode(errors="replace").splitlines()
+    def _last_errors(self) -> str:
+        size = os.lseek(self._stderr, 0, os.SEEK_END)
+        lines = os.pread(self._stderr, size, 0).decode(errors="replace").splitlines()
         return " / ".join(lines[-3:]) or "no error was logged"
 
     def _remove_files(self) -> None:
@@ -276,7 +283,7 @@ class Vswitchd:
                 f"{self.name}: timed out after {LIMIT_S:g} s waiting for ovs-vswitchd to apply its "
                 "configuration; "
             )
-            raise LabError(msg + self._complained())
+            raise LabError(msg + self._last_errors())
 
 
 def _nothing() -> None:
@@ -293,7 +300,7 @@ def bring_up(switches: Sequence[tuple[Vswitchd, BridgeSettings]]) -> None:
         switch.await_ready()
 
 
-def _found(tool: str) -> str:
+def _require_tool(tool: str) -> str:
     path = find(tool)
     if path is None:
         raise HostError(f"{tool} is not installed", f"apt-get install {TOOLS[tool]}")

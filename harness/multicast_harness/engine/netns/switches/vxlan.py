@@ -44,15 +44,17 @@ class VxlanSwitch(WithoutTables):
         for number, (port, host) in enumerate(vxlan.endpoints):
             bridge, device = _FIRST_INDEX + 2 * number, _FIRST_INDEX + 2 * number + 1
             host_namespace, interface = interface_of(host, vxlan)
-            what = f"create the VXLAN endpoint of {switch.name} on {host}"
+            description = f"create the VXLAN endpoint of {switch.name} on {host}"
             data = _settings(vxlan, interface)
             made = messages.new_device(device, f"vx{number}", switch.mtu, namespace, "vxlan", data)
             with inside(host_namespace), NetlinkSocket() as socket:
-                socket.request((made,), what)
-            mac = next(one.mac for one in switch.ports if one.name == port)
+                socket.request((made,), description)
+            mac = next(candidate.mac for candidate in switch.ports if candidate.name == port)
             joint = messages.new_bridge(bridge, f"b{number}", mac, switch.mtu, {"mcast_snooping": 0})
             ports = (device, port_index(switch.name, port))
-            self._socket.request((joint, *(messages.set_link(one, master=bridge) for one in ports)), what)
+            self._socket.request(
+                (joint, *(messages.set_link(index, master=bridge) for index in ports)), description
+            )
             self._devices[host] = device
 
     def set_member(self, host: str, *, joined: bool) -> None:

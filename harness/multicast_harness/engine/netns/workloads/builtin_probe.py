@@ -20,7 +20,7 @@ from multicast_harness.net.wire.membership import Address
 
 _FAILED = 1
 _INTERRUPTS = 2
-_ASKED_EACH = 10
+_OVERFLOW_CHECK_PERIOD = 10
 """The namespace's overflow counter is read from a file, so it is only checked once in this many calls."""
 
 
@@ -97,7 +97,7 @@ class NativePart:
         if sockets.is_filtered and not self._is_settled:
             self._asked += 1
             self._is_settled = self.has_ended
-            if self._is_settled or self._asked % _ASKED_EACH == 0:
+            if self._is_settled or self._asked % _OVERFLOW_CHECK_PERIOD == 0:
                 with self._devices.enter_host(self._hosted.host):
                     self._overflows = overflows()
         before, self._reported = self._reported, sockets.dropped() + self._overflows
@@ -108,7 +108,7 @@ class NativePart:
         if self._driver is not None:
             self._driver.close()
 
-    def _fail(self, error: OSError, what: str) -> None:
+    def _fail(self, error: OSError, message: str) -> None:
         at_s = self._clock.now()
-        self._account(Say(text=f"{what}: {error.strerror}", error=True), at_s)
+        self._account(Say(text=f"{message}: {error.strerror}", error=True), at_s)
         self._account(Ended(status=_FAILED), at_s)

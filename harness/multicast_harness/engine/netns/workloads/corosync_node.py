@@ -24,9 +24,9 @@ from types import FrameType
 
 _GROUP = b"harness"
 _OK, _ALL, _AGREED = 1, 2, 2
-_STARTS_WITHIN_S = 20.0
-_ENDS_WITHIN_S = 2.0
-_TRIED_EVERY_S = 0.1
+_START_TIMEOUT_S = 20.0
+_EXIT_TIMEOUT_S = 2.0
+_RETRY_INTERVAL_S = 0.1
 _PRIVATE = ("/run", "/dev/shm", "/var/lib/corosync", "/etc/corosync")  # noqa: S108  replaced by private mounts
 _NUMBER_BYTES = 4
 _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
@@ -133,7 +133,7 @@ def main(arguments: list[str]) -> int:
             loss = round(100 * (1 - count / sent)) if sent else 0
             print(f"{addresses[node - 1]} : multicast, xmt/rcv/%loss = {sent}/{count}/{loss}%", flush=True)  # noqa: T201
     try:
-        program.wait(_ENDS_WITHIN_S)
+        program.wait(_EXIT_TIMEOUT_S)
     except subprocess.TimeoutExpired:
         program.kill()
     return status or 0
@@ -169,11 +169,11 @@ def _interrupt(number: int, frame: FrameType | None) -> None:
 
 def _work(program: subprocess.Popen[bytes], application: Application, period_s: float, size: int) -> int:
     """Connect, then send and receive until corosync exits. Return its exit status."""
-    until_s = time.monotonic() + _STARTS_WITHIN_S
+    until_s = time.monotonic() + _START_TIMEOUT_S
     while not application.connect():
         if program.poll() is not None or time.monotonic() > until_s:
             return program.poll() or 1
-        time.sleep(_TRIED_EVERY_S)
+        time.sleep(_RETRY_INTERVAL_S)
     descriptor = application.descriptor()
     period_ns = round(period_s * 1e9)  # float rounding would depend on the kernel's uptime
     due_ns = time.monotonic_ns() + period_ns

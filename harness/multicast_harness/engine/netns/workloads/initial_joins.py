@@ -31,9 +31,9 @@ from multicast_harness.plan.settings.hosts import (
 from multicast_harness.plan.types.model import Cast, PeerKind, Plan, PlanHost, PlanStream, PlanSwitch, Port
 
 _LIMIT_S = 10.0
-_LEAST_PATIENCE_S = 0.1
+_MIN_REPORT_WAIT_S = 0.1
 """The maximum time that an unimpeded report takes from a host to its switch on a busy system."""
-_CROWD = 30
+_MAX_FLOODED_JOINS = 30
 """More joins than this, flooded to as many ports, overflow the kernel's per-CPU queue of 1000 frames."""
 
 Join = tuple[PlanHost, PlanStream]
@@ -64,16 +64,16 @@ class Joining:
         """How long hosts may take to report, in real seconds."""
         response_s = longest_response_s(self._plan) / self._clock.speed
         certain = all(self._is_certain(*join) for join in self._joins)
-        return response_s if certain else max(response_s, _LEAST_PATIENCE_S)
+        return response_s if certain else max(response_s, _MIN_REPORT_WAIT_S)
 
     def join_vxlans(self) -> None:
         """Join the VXLAN underlay groups on the hypervisors and wait until the switches learn them."""
-        numbers = {one.stream for one in self._plan.vxlans}
+        numbers = {vxlan.stream for vxlan in self._plan.vxlans}
         joins = [(host, stream) for host, stream in self._joins if stream.number in numbers]
         for host, stream in joins:
             self._traffic.join(host.name, stream)
         self._wait_for(
-            [one for one in joins if self._is_certain(*one)], self._is_known, "the switches to learn"
+            [join for join in joins if self._is_certain(*join)], self._is_known, "the switches to learn"
         )
 
     def join_all(self) -> None:
@@ -86,14 +86,16 @@ class Joining:
         joined = [join for join in self._joins if not self._traffic.is_refused(join[0].name, join[1])]
         certain = [join for join in joined if self._is_certain(*join)]
         self._wait_for(certain, self._is_known, "the switches to learn")
-        if len(self._joins) > _CROWD and not self._old_versions_asked():
+        if len(self._joins) > _MAX_FLOODED_JOINS and not self._old_versions_asked():
             self._wait_for(certain, self._is_reported, "the hosts to repeat their reports for")
-        self._give_time_to([join for join in joined if not self._is_certain(*join)])
+        self._wait_for_uncertain_joins([join for join in joined if not self._is_certain(*join)])
         self._devices.keep_reports_from_nodes(False)
 
     # --- waiting ------------------------------------------------------------------------------------------
 
-    def _wait_for(self, joins: list[Join], done: Callable[[PlanHost, PlanStream], bool], what: str) -> None:
+    def _wait_for(
+        self, joins: list[Join], done: Callable[[PlanHost, PlanStream], bool], description: str
+    ) -> None:
         waiting = [(host, stream) for host, stream in joins if host.up]
 
         def all_done() -> bool:
@@ -104,12 +106,13 @@ class Joining:
             host, stream = waiting[0]
             count = f"{len(waiting)} memberships" if len(waiting) > 1 else "1 membership"
             return (
-                f"{what} {count}, starting with {host.name} in {stream.group} on {host.port} of {host.switch}"
+                f"{description} {count}, starting with {host.name} in {stream.group} "
+                f"on {host.port} of {host.switch}"
             )
 
         self._loop.wait_for(all_done, _LIMIT_S + self.patience_s, missing)
 
-    def _give_time_to(self, joins: list[Join]) -> None:
+    def _wait_for_uncertain_joins(self, joins: list[Join]) -> None:
         """Wait up to ``patience_s`` for joins with an uncertain outcome, then continue without them."""
         waiting = [(host, stream) for host, stream in joins if host.up]
 

@@ -75,13 +75,13 @@ class SystemPart:
             return
         self._is_interrupted = True
         self._process.interrupt()
-        self._loop.call_at(self._loop.now() + ENDS_WITHIN_S, self._insist)
+        self._loop.call_at(self._loop.now() + ENDS_WITHIN_S, self._kill_if_running)
 
     def end(self) -> None:
         """Interrupt the program if it has not been interrupted yet."""
         self.interrupt()
 
-    def _insist(self) -> None:
+    def _kill_if_running(self) -> None:
         if self._process is not None and self._process.status is None:
             text = (
                 f"killed {self._argv[0]} on {self._hosted.host} because it did not exit within "

@@ -15,7 +15,7 @@ from multicast_harness.errors import HostError
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import Made, PlanTool
 
-_SAYS_WITHIN_S = 5.0
+_VERSION_TIMEOUT_S = 5.0
 
 
 def check_tools(plan: Plan) -> None:
@@ -30,12 +30,12 @@ def check_tools(plan: Plan) -> None:
         for program, package in packages.items():
             if find(program) is None:
                 missing = f"{tool.name} (tool: system) requires {program}, which is not installed"
-                raise HostError(missing, _cure(program, package))
-        if installed.version and (lacking := installed.lacks(tool, _said(installed.version))):
+                raise HostError(missing, _install_hint(program, package))
+        if installed.version and (lacking := installed.lacks(tool, _output_of(installed.version))):
             raise HostError(f"{tool.name} (tool: system) cannot run: {lacking}", "set tool: native")
 
 
-def _said(argv: tuple[str, ...]) -> str:
+def _output_of(argv: tuple[str, ...]) -> str:
     """Return a program's output, or "" if it fails to run or times out. The lab reports that later."""
     path = find(argv[0])
     if path is None:
@@ -46,7 +46,7 @@ def _said(argv: tuple[str, ...]) -> str:
             capture_output=True,
             text=True,
             errors="replace",
-            timeout=_SAYS_WITHIN_S,
+            timeout=_VERSION_TIMEOUT_S,
             check=False,
         )
     except (OSError, subprocess.TimeoutExpired):
@@ -54,7 +54,7 @@ def _said(argv: tuple[str, ...]) -> str:
     return done.stdout
 
 
-def _cure(program: str, package: str) -> str:
+def _install_hint(program: str, package: str) -> str:
     if package:
         return f"apt-get install {package}"
     return (

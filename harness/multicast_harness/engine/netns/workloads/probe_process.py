@@ -22,7 +22,7 @@ from multicast_harness.net.sockets.system_calls import pidfd_open, pidfd_send_si
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 SETPRIV = "setpriv"
 _READ_SIZE = 1 << 16
-_LONGEST_LINE = 1 << 16
+_MAX_LINE_BYTES = 1 << 16
 _OUTPUT_FLAGS = 1  # index into the result of tcgetattr
 
 Line = Callable[[str, bool], None]
@@ -62,12 +62,12 @@ class _Output:
             *lines, rest = self._rest.split(b"\n")
             self._rest = rest
             for line in lines:
-                self._say(line)
-            if len(rest) >= _LONGEST_LINE:
-                self._say(rest)
+                self._emit_line(line)
+            if len(rest) >= _MAX_LINE_BYTES:
+                self._emit_line(rest)
                 self._rest = bytearray()
 
-    def _say(self, line: bytearray) -> None:
+    def _emit_line(self, line: bytearray) -> None:
         self._on_line(line.decode(errors="replace").removesuffix("\r"))
 
     def close(self) -> None:
@@ -78,7 +78,7 @@ class _Output:
         self._loop.unwatch(self._descriptor)
         os.close(self._descriptor)
         if self._rest:
-            self._say(self._rest)
+            self._emit_line(self._rest)
 
 
 class ToolProcess:

@@ -25,10 +25,10 @@ from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import Made, PlanTool
 
-_BINDS_WITHIN_S = 5.0
+_BIND_TIMEOUT_S = 5.0
 """How long an installed server may take to open its port on a busy host."""
-_KILLED_WITHIN_S = 1.0
-_LISTENS_ON_S = 1.5
+_KILL_TIMEOUT_S = 1.0
+_LISTENER_GRACE_S = 1.5
 """How long after the end of the scenario mcfirst may take to notice that its time limit has expired."""
 _SLACK_REAL_S = 0.005
 """Extra timing tolerance, in real seconds, for combining a reply with earlier ones in one record."""
@@ -69,7 +69,7 @@ class Probes:
         for hosted, part in self._parts:
             if isinstance(part, SystemPart) and hosted.role is ProgramRole.SERVER:
                 part.start()
-                self._loop.wait_for(part.is_bound, _BINDS_WITHIN_S, part.unbound)
+                self._loop.wait_for(part.is_bound, _BIND_TIMEOUT_S, part.unbound)
 
     def _part(self, tool: PlanTool, hosted: Hosted, records: ToolRecords) -> Part:
         account, devices = records.of(hosted.host), self._devices
@@ -84,15 +84,15 @@ class Probes:
         order = list(ProgramRole)
         for start_s in dict.fromkeys(hosted.start_s for hosted, _ in self._parts):
             parts = [(hosted, part) for hosted, part in self._parts if hosted.start_s == start_s]
-            parts.sort(key=lambda one: order.index(one[0].role))
+            parts.sort(key=lambda entry: order.index(entry[0].role))
             self._loop.call_at(self._clock.real(start_s), partial(self._begin, [part for _, part in parts]))
-        for hosted, part in self._last_first():
+        for hosted, part in self._in_stop_order():
             if hosted.role is not ProgramRole.LISTENER and hosted.stop_s < self._plan.duration_s:
                 self._loop.call_at(self._clock.real(hosted.stop_s), part.interrupt)
 
-    def _last_first(self) -> list[tuple[Hosted, Part]]:
+    def _in_stop_order(self) -> list[tuple[Hosted, Part]]:
         order = list(ProgramRole)
-        return sorted(self._parts, key=lambda one: -order.index(one[0].role))
+        return sorted(self._parts, key=lambda entry: -order.index(entry[0].role))
 
     @staticmethod
     def _begin(parts: Iterable[Part]) -> None:
@@ -109,11 +109,11 @@ class Probes:
         are interrupted.
         """
         listeners = [part for hosted, part in self._parts if hosted.role is ProgramRole.LISTENER]
-        self._loop.wait_until(lambda: _have_ended(listeners), self._loop.now() + _LISTENS_ON_S)
-        for _, part in self._last_first():
+        self._loop.wait_until(lambda: _have_ended(listeners), self._loop.now() + _LISTENER_GRACE_S)
+        for _, part in self._in_stop_order():
             part.end()
         parts = [part for _, part in self._parts]
-        end_s = self._loop.now() + ENDS_WITHIN_S + _KILLED_WITHIN_S
+        end_s = self._loop.now() + ENDS_WITHIN_S + _KILL_TIMEOUT_S
         self._loop.wait_until(lambda: _have_ended(parts), end_s)
 
     # --- reporting ----------------------------------------------------------------------------------------

@@ -48,9 +48,9 @@ class QueryEars:
                 tap = Tap(host.interface, CONTROL_FRAMES)
             journal = LabJournal(host.name, self._clock, self._emit)
             self._ears.append((tap, journal))
-            self._loop.watch(tap.fileno(), partial(self._hear, host, tap, journal))
+            self._loop.watch(tap.fileno(), partial(self._read_queries, host, tap, journal))
 
-    def _hear(self, host: PlanHost, tap: Tap, journal: LabJournal) -> None:
+    def _read_queries(self, host: PlanHost, tap: Tap, journal: LabJournal) -> None:
         own = mac_bytes(host.mac)
         for frame in tap.frames():
             found = read(frame.data) if is_for(own, frame.data) else None

@@ -70,7 +70,7 @@ Streams that share a group and port each have their own socket, as separate prog
 with its own sources, receives the group's traffic, and keeps only its own datagrams. If a host limits the
 memberships per socket, all groups of a stream share one socket bound to the wildcard address.
 """
-_EVERY_ADDRESS = IPv4Address(0)
+_WILDCARD_ADDRESS = IPv4Address(0)
 
 Key = tuple[int, int, int]
 """The stream number, sender number and sequence number of a datagram."""
@@ -84,7 +84,7 @@ class _Arrival:
 
 
 @dataclass(slots=True)
-class _Out:
+class _SentBatch:
     """The datagrams that one sender has sent in one stream since the last flush."""
 
     first: int
@@ -122,10 +122,10 @@ class Traffic:
         self._refused: set[tuple[str, int]] = set()
         """The (host, stream) pairs whose join the kernel rejected."""
         self._together = together(plan.streams)
-        self._of_vxlans = frozenset(one.stream for one in plan.vxlans)
+        self._of_vxlans = frozenset(vxlan.stream for vxlan in plan.vxlans)
         """The streams whose membership is held by a kernel VXLAN device instead of a socket."""
         self._arrivals: dict[Key, _Arrival] = {}
-        self._outgoing: dict[tuple[int, str], _Out] = {}
+        self._outgoing: dict[tuple[int, str], _SentBatch] = {}
         self._drops: dict[str, int] = {}
         self._payloads: dict[int, bytearray] = {}
         self._addresses: dict[tuple[int, str], tuple[Target, ...]] = {}
@@ -162,7 +162,7 @@ class Traffic:
             )
 
     def _open_receiver(self, host: PlanHost, stream: PlanStream) -> None:
-        ear = self._ear(host, stream)
+        ear = self._receiver_key(host, stream)
         if ear in self._receivers:
             return
         _, address, port, own = ear
@@ -172,12 +172,12 @@ class Traffic:
         if stream.source_specific and address.version == 4 and count > SOURCES_OF_A_SOCKET[4]:
             allow_sources(count)
 
-    def _ear(self, host: PlanHost, stream: PlanStream) -> Ear:
+    def _receiver_key(self, host: PlanHost, stream: PlanStream) -> Ear:
         """Return the key of the socket on which a host receives a stream."""
         if stream.cast is Cast.UNICAST:
             return host.name, host.unicast_for(stream.group), stream.port, frozenset()
         if host.most_memberships and stream.number in self._together:
-            return host.name, _EVERY_ADDRESS, stream.port, self._together[stream.number]
+            return host.name, _WILDCARD_ADDRESS, stream.port, self._together[stream.number]
         return host.name, stream.group, stream.port, frozenset({stream.number})
 
     def _open_tap(self, host: PlanHost, version: int) -> None:
@@ -217,7 +217,7 @@ class Traffic:
         if entry in self._refused:
             self._refused.discard(entry)
         elif stream.number not in self._of_vxlans and not self._holds_for_another(node, stream):
-            error = self._ask_kernel(node, stream, joined=joined)
+            error = self._set_socket_membership(node, stream, joined=joined)
         if error:
             self._refused.add(entry)
         else:
@@ -230,17 +230,17 @@ class Traffic:
         """Return whether the socket is also in the group for another stream. It can only join once."""
         if stream.source_specific:
             return False  # each source is joined separately
-        own = self._ear(self._hosts[node], stream)[3]
+        own = self._receiver_key(self._hosts[node], stream)[3]
         others = (self._streams[number] for number in own & self._joined[node] if number != stream.number)
         return any(other.group == stream.group and not self.is_refused(node, other) for other in others)
 
-    def _ask_kernel(self, node: str, stream: PlanStream, *, joined: bool) -> str:
+    def _set_socket_membership(self, node: str, stream: PlanStream, *, joined: bool) -> str:
         """Join or leave on the node's socket. Return the error name if its limit is reached, else ""."""
         host = self._hosts[node]
         senders = (self._hosts[name].address_for(stream.group) for name in stream.senders)
         sources = senders if stream.source_specific else None
         via = Via(index=self._indexes[node], address=host.address_for(stream.group))
-        if (ear := self._ear(host, stream)) not in self._receivers:  # step not in the scenario file
+        if (ear := self._receiver_key(host, stream)) not in self._receivers:  # step not in the scenario file
             with self._enter(node):
                 self._open_receiver(host, stream)
         sock = self._receivers[ear]
@@ -295,7 +295,7 @@ class Traffic:
             return
         if out is not None:
             self._report_sent(stream.number, name, out)
-        self._outgoing[stream.number, name] = _Out(sequence, 1, due_s, late_s, error)
+        self._outgoing[stream.number, name] = _SentBatch(sequence, 1, due_s, late_s, error)
 
     def _targets(self, stream: PlanStream, sender: str) -> tuple[Target, ...]:
         key = (stream.number, sender)
@@ -359,7 +359,7 @@ class Traffic:
                 )
             )
 
-    def _report_sent(self, stream: int, name: str, out: _Out) -> None:
+    def _report_sent(self, stream: int, name: str, out: _SentBatch) -> None:
         self._emit(
             Sent(
                 at_s=out.at_s,
