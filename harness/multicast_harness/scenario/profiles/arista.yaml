@@ -4,8 +4,8 @@ vendor: Arista
 class: B
 inherits: rfc-4541
 about: >-
-  Nobody has looked up any of this: no page of the vendor with defaults was found. That unregistered
-  groups flood is a guess. Set the values of your switch in the scenario.
+  None of these values has been verified, because no vendor documentation of the defaults was found. The
+  flooding of unregistered groups is an assumption. Set your switch's actual values in the scenario.
 
 sources:
   remembered: >-

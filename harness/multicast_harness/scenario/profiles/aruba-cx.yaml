@@ -4,9 +4,9 @@ vendor: HPE Aruba
 class: D
 inherits: rfc-4541
 about: >-
-  Does not snoop as shipped. Unregistered groups flood unless drop-unknown is set, which is
-  unregistered: drop. A querier belongs to a routed VLAN interface and, by the guide, runs for
-  IGMPv3 once IGMP is enabled there, which is querier: on.
+  Snooping is disabled by default. Unregistered groups are flooded unless drop-unknown is configured
+  (unregistered: drop). The querier belongs to a routed VLAN interface. According to the guide, it
+  starts sending IGMPv3 queries as soon as IGMP is enabled on that interface (querier: on).
 
 sources:
   guides: >-

@@ -4,18 +4,18 @@ vendor: Brocade
 class: D
 inherits: rfc-4541
 about: >-
-  Does not snoop as shipped: everything floods in hardware. "active" is snooping with a querier,
-  "passive" is snooping alone; while it snoops, unregistered groups go to the ports that heard
-  queries or PIM hellos, and the guide asks for at least one querier. Its tables hold MAC addresses:
-  a member of one group gets all the groups that share its address.
+  Snooping is disabled by default, so all multicast is flooded in hardware. "active" mode is snooping with a querier,
+  and "passive" mode is snooping without a querier. With snooping enabled, unregistered groups are forwarded to the
+  ports that have received queries or PIM hellos, and the guide calls for at least one querier. The forwarding table
+  is keyed by MAC address, so a member of one group receives every group that maps to the same MAC address.
 
 sources:
   guide: >-
-    Brocade, FastIron Configuration Guide 53-1002494-02, pages 1461, 1463 and 1491 (off unless
-    configured; active and passive; router ports)
+    Brocade, FastIron Configuration Guide 53-1002494-02, pages 1461, 1463 and 1491 (snooping is disabled by default;
+    active and passive modes; router ports)
   remembered: >-
-    General knowledge of FastIron defaults (query 125 s, age 260 s, response 10 s, leave wait 2 s);
-    no document was found for this value
+    General knowledge of FastIron defaults (query interval 125 s, ageing time 260 s, response time 10 s, leave wait
+    time 2 s); no document was found for this value
 
 snooping: {value: off, source: guide, verified: true}
 querier: {value: off, source: guide, verified: true}

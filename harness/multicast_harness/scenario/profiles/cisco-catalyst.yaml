@@ -4,37 +4,37 @@ vendor: Cisco
 class: B
 inherits: rfc-4541
 about: >-
-  Snoops as shipped, without a querier. A group that has an entry goes to its members alone, and
-  reports are not relayed while no router port is known, so that a receiver on a second switch hears
-  nothing although the first one floods what has no entry. A querier without any address to use
-  sends no query. Of a group's IGMPv1 and IGMPv2 reports it relays one for each query. When the
-  spanning tree has changed it floods until two queries were heard. The root of the tree also calls
-  for a query, with a leave for 0.0.0.0; other switches do so after "ip igmp snooping tcn query
-  solicit", which is on_topology_change: solicit.
+  By default, snooping is enabled and the querier is disabled. A group that has a table entry is forwarded
+  only to its members, and reports are not relayed until a router port is known. A receiver on a second
+  switch therefore receives nothing, even though the first switch floods groups that have no entry. The
+  querier sends no queries unless it has a source address to use. The switch relays one IGMPv1 or IGMPv2
+  report per group for each query. After a spanning tree topology change, it floods multicast until it has
+  received two queries. The spanning tree root also solicits a query by sending a leave for 0.0.0.0. Other
+  switches do the same if "ip igmp snooping tcn query solicit" is configured (on_topology_change: solicit).
 
 sources:
   rh-216463: >-
-    Red Hat article 216463 (Catalyst snoops by default; delivery without a querier fails)
+    Red Hat article 216463 (snooping is enabled by default on Catalyst switches; delivery fails without a
+    querier)
   chapter-2960x: >-
-    Cisco, Catalyst 2960-X Switch, Configuring IGMP Snooping (querier: address selection, IGMPv1 and
-    v2 only)
+    Cisco, Catalyst 2960-X Switch, Configuring IGMP Snooping (querier: address selection, IGMPv1 and v2 only)
   doc-68131: >-
     Cisco document 68131, Multicast Does Not Work in the Same VLAN in Catalyst Switches
   remembered: >-
     General knowledge of Catalyst IOS defaults; no document was found for this value
   guide-ie2000: >-
-    Cisco, IE 2000 Switch Software Configuration Guide OL-25866-01, page 28-6 (report suppression is
-    on by default; router ports from queries and from PIM)
+    Cisco, IE 2000 Switch Software Configuration Guide OL-25866-01, page 28-6 (report suppression is enabled
+    by default; router ports are learned from queries and from PIM)
   guide-3750e: >-
-    Cisco, Catalyst 3750-E and 3560-E Switch Software Configuration Guide OL-9775-02, chapter 24
-    (IGMPv3 by destination only)
+    Cisco, Catalyst 3750-E and 3560-E Switch Software Configuration Guide OL-9775-02, chapter 24 (IGMPv3
+    snooping uses only the destination address)
   commands-3560: >-
-    Cisco, Catalyst 3560 Switch Command Reference, ip igmp snooping tcn (query solicitation is
-    disabled by default, and lets switches do what the root of the spanning tree does; two queries
-    end the flooding)
+    Cisco, Catalyst 3560 Switch Command Reference, ip igmp snooping tcn (query solicitation is disabled by
+    default; enabling it makes a switch solicit queries like the spanning tree root; flooding stops after two
+    queries)
   guide-2960: >-
-    Cisco, Catalyst 2960 Switch Software Configuration Guide, chapter 30 (MLD snooping is disabled
-    by default)
+    Cisco, Catalyst 2960 Switch Software Configuration Guide, chapter 30 (MLD snooping is disabled by
+    default)
 
 snooping: {value: on, source: rh-216463, verified: true}
 mld_snooping: {value: off, source: guide-2960, verified: true}

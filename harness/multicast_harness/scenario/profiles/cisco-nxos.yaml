@@ -4,10 +4,10 @@ vendor: Cisco
 class: C
 inherits: rfc-4541
 about: >-
-  Snoops as shipped, without a querier. Optimised multicast flooding sends unregistered groups to
-  router ports only and makes no state for them. Forwards by IP address and source, as a Nexus 7000
-  does by default; Nexus 3000 and 5000 look up MAC addresses, which is lookup: mac with
-  source_filtering: off.
+  By default, snooping is enabled and the querier is disabled. Optimised multicast flooding forwards
+  unregistered groups only to router ports and creates no state for them. This profile forwards by
+  group IP address and source, which is the default on the Nexus 7000. The Nexus 3000 and 5000
+  forward by MAC address; to model them, set lookup: mac and source_filtering: off.
 
 sources:
   guides: >-
@@ -16,10 +16,10 @@ sources:
   data-model: >-
     netascode, NX-OS data model, igmp_snooping (the querier command takes an address)
   remembered: >-
-    General knowledge: NX-OS uses the defaults of RFC 2236 section 8
+    General knowledge: NX-OS uses the defaults from RFC 2236 section 8
   remembered-suppression: >-
-    General knowledge of NX-OS (reports are suppressed, router ports learned from PIM); no document
-    was found for this value
+    General knowledge of NX-OS (reports are suppressed, and router ports are learned from PIM); no
+    document was found for this value
 
 snooping: {value: on, source: guides, verified: true}
 querier: {value: off, source: guides, verified: true}

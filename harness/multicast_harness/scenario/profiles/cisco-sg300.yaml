@@ -4,16 +4,16 @@ vendor: Cisco
 class: B
 inherits: rfc-4541
 about: >-
-  Floods unregistered groups; a port can be told to filter them instead. A querier that is switched
-  on waits for 60 s without queries before it begins.
+  Unregistered groups are flooded, but a port can be configured to filter them instead. Once
+  enabled, the querier starts sending only after 60 s without a query from another device.
 
 sources:
   emulator: >-
     Cisco, Switches Emulators, SG200 and SG300: multicast forwarding (ts_multicast_forwarding_14_06)
   passive-interval: >-
-    Cisco, Switches Emulators, the same page (silent for robustness x query interval + half the
-    response interval after another querier); the three are those of RFC 2236, and no document was
-    found for them
+    Cisco, Switches Emulators, SG200 and SG300: multicast forwarding (after a query from another
+    querier, the switch stays passive for robustness x query interval + half the response interval);
+    these three values are taken from RFC 2236, because no document was found for them
   remembered: >-
     General knowledge of the small business switches; no document was found for this value
 

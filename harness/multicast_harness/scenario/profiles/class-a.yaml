@@ -5,17 +5,17 @@ class: A
 data_plane: emulated
 habits: none
 about: >-
-  Floods everything until it knows a querier, whatever has been joined; then unregistered groups go
-  to router ports only. A cluster without a querier works for ever.
+  The switch floods all multicast, regardless of memberships, until it detects a querier. It then forwards
+  unregistered groups only to router ports. A cluster without a querier keeps working indefinitely.
 
 sources:
   definition: >-
-    Defined by this project: the behaviour of class A without a vendor's particulars (choices of RFC
-    4541 section 2.1.2)
+    Defined by this project: the behaviour of class A without vendor-specific details (based on the
+    options in RFC 4541 section 2.1.2)
   rfc-2236: >-
     RFC 2236 section 8 (IGMPv2 timers and their defaults)
   rfc-4541: >-
-    RFC 4541 section 2.1.1 (reports to router ports; no router port from a query of 0.0.0.0)
+    RFC 4541 section 2.1.1 (reports go to router ports; queries from 0.0.0.0 create no router port)
 
 snooping: {value: on, source: definition, verified: true}
 mld_snooping: {value: off, source: definition, verified: true}

@@ -5,18 +5,18 @@ class: B
 data_plane: emulated
 habits: none
 about: >-
-  Floods unregistered groups always, and constrains those with an entry. A cluster on one switch
-  works without a querier; between two switches nothing passes until the local entries have aged
-  out.
+  The switch always floods unregistered groups, but not groups that have a table entry. A cluster on
+  one switch works without a querier. With two switches, no traffic passes between them until the
+  local entries have aged out.
 
 sources:
   definition: >-
-    Defined by this project: the behaviour of class B without a vendor's particulars (choices of RFC
-    4541 section 2.1.2)
+    Defined by this project: the behaviour of class B without vendor-specific details (based on the
+    options in RFC 4541 section 2.1.2)
   rfc-2236: >-
     RFC 2236 section 8 (IGMPv2 timers and their defaults)
   rfc-4541: >-
-    RFC 4541 section 2.1.1 (reports to router ports; no router port from a query of 0.0.0.0)
+    RFC 4541 section 2.1.1 (reports go to router ports; queries from 0.0.0.0 create no router port)
 
 snooping: {value: on, source: definition, verified: true}
 mld_snooping: {value: off, source: definition, verified: true}

@@ -5,17 +5,17 @@ class: C
 data_plane: emulated
 habits: none
 about: >-
-  Gives unregistered groups to router ports only. A cluster without a querier works until the
-  entries have aged out, 260 s after the last report, and then stops.
+  The switch forwards unregistered groups only to router ports. A cluster without a querier works
+  until the group entries age out, 260 s after the last report, and then fails.
 
 sources:
   definition: >-
-    Defined by this project: the behaviour of class C without a vendor's particulars (choices of RFC
-    4541 section 2.1.2)
+    Defined by this project: the behaviour of class C without vendor-specific details (based on the
+    options in RFC 4541 section 2.1.2)
   rfc-2236: >-
     RFC 2236 section 8 (IGMPv2 timers and their defaults)
   rfc-4541: >-
-    RFC 4541 section 2.1.1 (reports to router ports; no router port from a query of 0.0.0.0)
+    RFC 4541 section 2.1.1 (reports go to router ports; queries from 0.0.0.0 create no router port)
 
 snooping: {value: on, source: definition, verified: true}
 mld_snooping: {value: off, source: definition, verified: true}

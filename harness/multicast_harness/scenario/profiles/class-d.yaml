@@ -5,16 +5,16 @@ class: D
 data_plane: emulated
 habits: none
 about: >-
-  Does not snoop: every multicast datagram goes to every port, with or without a querier.
+  Snooping is disabled, so every multicast datagram is flooded to all ports, with or without a querier.
 
 sources:
   definition: >-
-    Defined by this project: the behaviour of class D without a vendor's particulars (choices of RFC
-    4541 section 2.1.2)
+    Defined by this project: the behaviour of class D without vendor-specific details (based on the
+    options in RFC 4541 section 2.1.2)
   rfc-2236: >-
     RFC 2236 section 8 (IGMPv2 timers and their defaults)
   rfc-4541: >-
-    RFC 4541 section 2.1.1 (reports to router ports; no router port from a query of 0.0.0.0)
+    RFC 4541 section 2.1.1 (reports go to router ports; queries from 0.0.0.0 create no router port)
 
 snooping: {value: off, source: definition, verified: true}
 mld_snooping: {value: off, source: definition, verified: true}

@@ -4,27 +4,30 @@ vendor: HP
 class: B
 inherits: rfc-4541
 about: >-
-  Without a querier. Unregistered groups flood unless drop-unknown is set, which is unregistered:
-  drop. Router ports age after 105 s: a querier elsewhere that asks every 125 s is forgotten between
-  two queries. Its own asks every 60 s. The aggregation of reports, on as shipped, is
-  report_suppression. As shipped it reads IGMPv2 only (igmp-snooping version): a group whose members
-  report in IGMPv3 is unregistered. The switch's querier takes no part in elections; here it yields as others do.
+  The querier is disabled by default. Unregistered groups are flooded unless drop-unknown is
+  configured (unregistered: drop). Router ports age out after 105 s, so the port towards an external
+  querier with a 125 s query interval expires between queries. The built-in querier sends a query
+  every 60 s. Report aggregation is enabled by default and is modelled by report_suppression. By
+  default, the switch snoops only on IGMPv2 (igmp-snooping version), so a group whose members send
+  IGMPv3 reports is treated as unregistered. The real switch does not take part in querier
+  elections, but the emulated switch yields like any other querier.
 
 sources:
   guide-8800: >-
-    3Com, Switch 8800 Advanced Software V5 Configuration Guide, page 549 (router ports age after
-    105 s without a query or a PIM hello, members after 260 s)
+    3Com, Switch 8800 Advanced Software V5 Configuration Guide, page 549 (router ports age out after
+    105 s without a query or a PIM hello; member ports age out after 260 s)
   guide-s7906e: >-
-    3Com, S7906E configuration guide, IGMP snooping, page 1-16 (a general query every 60 s, 10 s to
-    answer it, 1 s after a leave)
+    3Com, S7906E configuration guide, IGMP snooping, page 1-16 (query interval 60 s, maximum
+    response time 10 s, last member query interval 1 s)
   guide-4500g: >-
-    3Com, 4500G configuration guide, IGMP snooping, pages 1-7 and 1-11 (version 2 of snooping, the
-    default, floods messages of IGMPv3 unread; querier and fast leave are disabled)
+    3Com, 4500G configuration guide, IGMP snooping, pages 1-7 and 1-11 (the default snooping
+    version, 2, floods IGMPv3 messages without processing them; the querier and fast leave are
+    disabled by default)
   guide-4210g: >-
-    3Com, 4210G configuration guide, page 2-25 (unknown multicast floods unless it is dropped; a
-    query from 0.0.0.0 makes no router port)
+    3Com, 4210G configuration guide, page 2-25 (unknown multicast is flooded unless dropping is
+    configured; router ports are not learned from queries sent from 0.0.0.0)
   commands-wx3000e: >-
-    H3C, WX3000E IGMP Snooping Commands (report aggregation is on)
+    H3C, WX3000E IGMP Snooping Commands (report aggregation is enabled by default)
   remembered: >-
     General knowledge of Comware; no document was found for this value
 

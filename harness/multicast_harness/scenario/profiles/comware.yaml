@@ -4,14 +4,14 @@ vendor: HPE
 class: B
 inherits: rfc-4541
 about: >-
-  Without a querier. Unregistered groups flood, since drop-unknown is disabled as shipped; set, it
-  is unregistered: router-ports. Router ports age after 260 s; in version 5 they age after 105 s, which is
-  the profile comware-5. The aggregation of reports, on as shipped, is report_suppression.
+  The querier is disabled by default. Unregistered groups are flooded, because drop-unknown is also disabled by
+  default. To model drop-unknown, set unregistered: router-ports. Router ports age out after 260 s, compared
+  with 105 s in Comware 5 (see the comware-5 profile). Report aggregation is enabled by default and is modelled
+  by report_suppression.
 
 sources:
   techhub: >-
-    HPE techhub, Comware IP Multicast Configuration Guide, IGMP snooping (ageing timers, querier,
-    drop-unknown)
+    HPE techhub, Comware IP Multicast Configuration Guide, IGMP snooping (ageing timers, querier, drop-unknown)
   remembered: >-
     General knowledge of Comware; no document was found for this value
 

@@ -4,14 +4,14 @@ vendor: NVIDIA
 class: A
 inherits: linux-bridge
 about: >-
-  Behaves as the Linux bridge that it programs into the switch: it floods everything until it knows
-  a querier, then gives unregistered groups to router ports only. Here it is emulated, so that it
-  may differ from the kernel of the machine that runs the lab.
+  Cumulus Linux programs the state of a Linux bridge into the switch hardware and behaves like that bridge. It
+  floods all multicast until it detects a querier, and then forwards unregistered groups only to router ports.
+  This profile is emulated, so its behaviour can differ from that of the lab host's kernel.
 
 sources:
   guide: >-
-    NVIDIA, Cumulus Linux 4.x and 5.x, IGMP and MLD Snooping (kernel bridge; on in older releases;
-    the querier is configured; without receivers a VLAN floods)
+    NVIDIA, Cumulus Linux 4.x and 5.x, IGMP and MLD Snooping (uses the kernel bridge; snooping is enabled by
+    default in older releases; the querier must be configured; multicast is flooded in a VLAN without receivers)
 
 snooping: {value: on, source: guide, verified: true}
 mld_snooping: {value: on, source: guide, verified: true}

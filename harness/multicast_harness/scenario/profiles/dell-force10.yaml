@@ -4,24 +4,24 @@ vendor: Dell
 class: B
 inherits: rfc-4541
 about: >-
-  Floods unregistered groups; after "no ip igmp snooping flood" they go to router ports only on
-  E-Series (unregistered: router-ports) and nowhere on C- and S-Series (unregistered: drop). A
-  querier needs the address of the VLAN's interface and begins after one query interval of silence;
-  a static router port keeps it silent. After a topology change of MSTP it asks for members, which
-  is on_topology_change: query.
+  Unregistered groups are flooded by default. With "no ip igmp snooping flood", the E-Series forwards them
+  only to router ports (unregistered: router-ports), and the C-Series and S-Series drop them (unregistered:
+  drop). The querier requires an address on the VLAN interface, and starts after one query interval without
+  queries. It sends no queries if a static router port is configured. After an MSTP topology change, the
+  switch sends a query; to model this, set on_topology_change: query.
 
 sources:
   guides: >-
-    Dell, Force10 and OS9 guides: C150 page 413, S3048 page 293, M I/O Aggregator page 180, S4820T
-    page 356
+    Dell, Force10 and OS9 guides: C150 page 413, S3048 page 293, M I/O Aggregator page 180, S4820T page 356
   commands: >-
-    Dell, Command Line Reference Guide 9.8(0.0), page 777 (snooping is not enabled by default, and by
-    IP address; the querier speaks version 2; nothing follows a change of STP, a query one of MSTP)
+    Dell, Command Line Reference Guide 9.8(0.0), page 777 (snooping is disabled by default and forwards by
+    IP address; the querier uses IGMPv2; an MSTP topology change triggers a query, but an STP topology
+    change does not)
   guide-c150: >-
-    Dell, Force10 C150 configuration guide, page 414 (a query with a source makes a router port, and
-    all IGMP packets of receivers go there)
+    Dell, Force10 C150 configuration guide, page 414 (router ports are learned from queries with a non-zero
+    source address, and all IGMP packets from receivers are forwarded to them)
   silence-remembered: >-
-    Dell, S3048 guide page 293 (a querier begins after one query interval of silence); the length of
+    Dell, S3048 guide page 293 (the querier starts after one query interval without queries); the length of
     that interval is general knowledge
 
 snooping: {value: off, source: commands, verified: true}

@@ -4,27 +4,27 @@ vendor: Dell
 class: A
 inherits: rfc-4541
 about: >-
-  Snoops as shipped, without a querier. Unregistered groups flood the VLAN until a multicast router
-  port is identified, and then go to router ports only; router ports age after five minutes. Groups
-  that have an entry are constrained from the beginning. Reports of hosts that join are flooded to
-  all ports, so that switches learn of each other's members without a router port between them. All
-  members answer a query, and one answer for each group is passed on, to router ports. Groups that
-  share a MAC address share their members. IGMP without Router Alert is dropped. A port that begins
-  to forward is asked for its members with a query of 0.0.0.0.
+  By default, snooping is enabled and the querier is disabled. Unregistered groups are flooded in the VLAN
+  until a multicast router port is identified, and are then forwarded only to router ports. Router ports
+  age out after five minutes. Groups that have a table entry are never flooded. Unsolicited reports (joins)
+  are flooded to all ports, so switches learn about each other's members without a router port between
+  them. All members answer a query, and the switch forwards one report per group to the router ports.
+  Groups that map to the same MAC address share their member ports. IGMP messages without the Router Alert
+  option are dropped. When a port starts forwarding, the switch sends a query from 0.0.0.0 on that port.
 
 sources:
   guides: >-
     Dell, Networking N-Series user guides: N3000 page 806, N3200 page 923, N3100 page 929
   n3000-805: >-
-    Dell, Networking N2000, N3000 and N4000 user's configuration guide, page 805 (reports are flooded
-    to all ports of the VLAN; routers are learned from queries, PIM and DVMRP)
+    Dell, Networking N2000, N3000 and N4000 user's configuration guide, page 805 (reports are flooded to
+    all ports in the VLAN; routers are learned from queries, PIM and DVMRP)
   n3000-806: >-
-    Dell, Networking N2000, N3000 and N4000 user's configuration guide, page 806 (of the answers to
-    a query one for each group is passed on); so has the PowerConnect 8100 user's configuration
-    guide, page 698 (all members answer)
+    Dell, Networking N2000, N3000 and N4000 user's configuration guide, page 806 (one report per group is
+    forwarded in response to a query); see also the PowerConnect 8100 user's configuration guide, page 698
+    (all members answer the query)
   n3000-812: >-
     Dell, Networking N2000, N3000 and N4000 user's configuration guide, page 812 (forwarding by MAC
-    address; sources are not tracked, and reports of IGMPv3 are treated as those of IGMPv2)
+    address; sources are not tracked, and IGMPv3 reports are treated as IGMPv2 reports)
   remembered: >-
     General knowledge of DNOS 6 and the FASTPATH family; no document was found for this value
 

@@ -4,17 +4,17 @@ vendor: Dell
 class: C
 inherits: rfc-4541
 about: >-
-  Snoops as shipped, without a querier, and from 10.4.3 on gives unregistered groups to router ports
-  only: a cluster without a querier falls apart when its entries age. "no multicast snooping
-  flood-restrict" is unregistered: flood; so is everything on the S4248, which has no such
-  restriction.
+  By default, snooping is enabled and the querier is disabled. Since 10.4.3, unregistered groups are
+  forwarded only to router ports, so a cluster without a querier breaks up when its group entries
+  age out. To model "no multicast snooping flood-restrict", set unregistered: flood. Use the same
+  setting for the S4248, which never restricts flooding.
 
 sources:
   guide-mx9116n: >-
-    Dell, MX9116n User Guide, page 696 (flood control, IGMP snooping and MLD snooping are on by
-    default; unknown groups go to the router port, which queries make)
+    Dell, MX9116n User Guide, page 696 (flood control, IGMP snooping and MLD snooping are enabled by
+    default; unknown groups are forwarded to the router port, which is learned from queries)
   guide-s4128: >-
-    Dell, OS10 Enterprise Edition User Guide 10.4.3.0, page 620 (a query every 60 s; IGMPv1 to v3)
+    Dell, OS10 Enterprise Edition User Guide 10.4.3.0, page 620 (query interval 60 s; IGMPv1 to v3)
   guide-s4112: >-
     Dell, OS10 User Guide for S4112, page 1031 (IGMPv3 by default)
   remembered: >-

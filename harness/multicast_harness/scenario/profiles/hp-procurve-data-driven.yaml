@@ -4,10 +4,10 @@ vendor: HP
 class: C
 inherits: rfc-4541
 about: >-
-  The models 2500, 2510, 2610, 2900, 2910, 3400cl, 3500, 4200vl, 5300/5400zl and 6200yl. IGMP is off
-  in a VLAN until "ip igmp"; with it the querier runs too and yields to any other that it hears.
-  What nobody has joined is filtered. Its automatic fast leave, for ports with a single host only,
-  is modelled as off.
+  This profile covers the 2500, 2510, 2610, 2900, 2910, 3400cl, 3500, 4200vl, 5300/5400zl and 6200yl
+  models. IGMP is disabled in a VLAN until "ip igmp" is configured. That command also starts the
+  querier, which yields to any other querier that it detects. Unregistered groups are dropped.
+  Automatic fast leave, which applies only to ports with a single host, is modelled as disabled.
 
 sources:
   guides: >-

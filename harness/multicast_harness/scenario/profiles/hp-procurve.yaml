@@ -4,14 +4,14 @@ vendor: HP
 class: B
 inherits: rfc-4541
 about: >-
-  The models 2600, 4100gl and 6108. IGMP is off in a VLAN until "ip igmp"; with it the querier runs
-  too and yields to any other that it hears. What nobody has joined floods. Its automatic fast
-  leave, for ports with a single host only, is modelled as off.
+  This profile covers the 2600, 4100gl and 6108 models. IGMP is disabled in a VLAN until "ip igmp" is
+  configured. That command also starts the querier, which yields to any other querier that it detects.
+  Unregistered groups are flooded. Automatic fast leave, which applies only to ports with a single host, is
+  modelled as disabled.
 
 sources:
   guides: >-
-    HP Multicast and Routing Guides: 2920 page 16, 2510G page 94, 5400R KB.15.15 pages 28-29, 4108gl
-    page 368
+    HP Multicast and Routing Guides: 2920 page 16, 2510G page 94, 5400R KB.15.15 pages 28-29, 4108gl page 368
   remembered: >-
     General knowledge of ProCurve IGMP; no document was found for this value
 

@@ -4,28 +4,28 @@ vendor: Huawei
 class: B
 inherits: rfc-4541
 about: >-
-  Does not snoop as shipped. Where it does, unregistered groups flood unless "multicast drop-unknown"
-  is set, which is unregistered: drop. Members age after 130 s: a querier of another maker that asks
-  every 125 s renews them too late. It reads IGMPv2 only (igmp-snooping version). Its querier takes no
-  part in elections unless "igmp-snooping querier-election" is set; here it yields as others do.
+  Snooping is disabled by default. When it is enabled, unregistered groups are flooded unless "multicast
+  drop-unknown" is configured (unregistered: drop). Memberships age out after 130 s, so another vendor's querier
+  with a 125 s query interval refreshes them too late. The switch snoops only on IGMPv2 (igmp-snooping version).
+  The real switch takes part in querier elections only if "igmp-snooping querier-election" is configured, but the
+  emulated switch always yields like any other querier.
 
 sources:
   enable: >-
     Huawei, CloudEngine command reference, igmp snooping enable (disabled by default)
   querier: >-
-    Huawei, Configuring the Querier Function (off; a query every 60 s, 10 s to answer it, two
-    group-specific ones at intervals of 1 s after a leave)
+    Huawei, Configuring the Querier Function (disabled by default; query interval 60 s; maximum response time 10 s;
+    a leave triggers two group-specific queries, 1 s apart)
   ageing: >-
-    Huawei, CloudEngine command reference, igmp snooping query max-response-time (members age after
-    130 s)
+    Huawei, CloudEngine command reference, igmp snooping query max-response-time (member ports age out after 130 s)
   router-ports: >-
-    Huawei, CloudEngine command reference, igmp snooping router-aging-time (180 s after a query whose
-    source is not 0.0.0.0, or as long as a PIM hello says)
+    Huawei, CloudEngine command reference, igmp snooping router-aging-time (a router port ages out 180 s after a
+    query whose source is not 0.0.0.0, or after the hold time in a PIM hello)
   version: >-
     Huawei, CloudEngine command reference, igmp snooping version (IGMPv1 and v2, not v3)
   notes: >-
-    Notes on the commands of VRP (unknown multicast is broadcast in the VLAN unless multicast
-    drop-unknown is set; queries come from 192.168.0.1 unless an address is set)
+    Notes on VRP commands (unknown multicast is broadcast in the VLAN unless multicast drop-unknown is set; queries
+    are sent from 192.168.0.1 unless an address is configured)
 
 snooping: {value: off, source: enable, verified: true}
 newest_version: {value: 2, source: version, verified: true}

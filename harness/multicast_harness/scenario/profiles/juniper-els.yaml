@@ -4,14 +4,14 @@ vendor: Juniper
 class: D
 inherits: juniper-ex
 about: >-
-  Does not snoop until it is configured, by the statement reference; the factory configuration of
-  several EX models adds it (general knowledge): then set snooping: on. While it snoops it is taken
-  to do what the older EX does. A querier is the l2-querier of a VLAN, with a source address, or
-  IGMP on the IRB interface.
+  According to the statement reference, snooping is disabled until it is configured. The factory
+  configuration of several EX models enables it (general knowledge, not verified); for those models, set
+  snooping: on. With snooping enabled, the switch is assumed to behave like the older EX series. To run a
+  querier, configure l2-querier with a source address in the VLAN, or enable IGMP on the IRB interface.
 
 sources:
   reference: >-
-    Juniper, Junos OS 13.2, igmp-snooping statement of the QFX Series (disabled until configured)
+    Juniper, Junos OS 13.2, igmp-snooping statement for the QFX Series (disabled until configured)
   l2-querier: >-
     Juniper, l2-querier statement for IGMP snooping on the QFX Series (takes a source address)
   remembered: >-

@@ -4,9 +4,10 @@ vendor: Juniper
 class: C
 inherits: rfc-4541
 about: >-
-  Snoops on all VLANs as shipped, and no querier runs: a querier is IGMP on a routed VLAN interface
-  or on a router. Groups go to known members and to multicast router interfaces; that nobody
-  receives an unregistered group where no router interface is known is general knowledge, not read.
+  By default, snooping is enabled on all VLANs and there is no querier. To run a querier, enable IGMP on a routed
+  VLAN interface or on a router. Groups are forwarded to known members and to multicast router interfaces. If no
+  router interface is known, unregistered groups are dropped; this is general knowledge and has not been confirmed
+  in the documentation.
 
 sources:
   snooping-guide: >-
@@ -14,14 +15,13 @@ sources:
   wiki: >-
     Proxmox VE wiki, Multicast notes, section Juniper - JunOS
   unregistered-remembered: >-
-    Juniper, Junos OS 13.2, Configuring IGMP Snooping on EX Series Switches (CLI procedure) (known
-    members and multicast router interfaces); the case without a router interface is general
-    knowledge
+    Juniper, Junos OS 13.2, Configuring IGMP Snooping on EX Series Switches (CLI procedure) (groups are forwarded to
+    known members and multicast router interfaces); the behaviour without a router interface is general knowledge
   timers: >-
-    Juniper, Junos OS 12.3, IGMP host-query interval reference (group membership interval by
-    formula) and its defaults
+    Juniper, Junos OS 12.3, IGMP host-query interval reference (default timers, and the formula for the group
+    membership interval)
   rvi-remembered: >-
-    General knowledge: queries come from the routed VLAN interface and carry its address
+    General knowledge: queries are sent from the routed VLAN interface and use its address
 
 snooping: {value: on, source: snooping-guide, verified: true}
 querier: {value: off, source: wiki, verified: true}

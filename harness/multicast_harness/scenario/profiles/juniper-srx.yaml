@@ -4,13 +4,13 @@ vendor: Juniper
 class: C
 inherits: juniper-ex
 about: >-
-  Taken to snoop as the EX does; more often an SRX is the querier of a network, by IGMP on a routed
-  interface: then it is a router of a scenario. Nearly all of it is general knowledge: set the
-  values of your device in the scenario.
+  The SRX is assumed to snoop like the EX series. More often, an SRX acts as the network's querier,
+  with IGMP enabled on a routed interface. In that case, declare it as a router in the scenario. Nearly
+  all values are based on general knowledge, so set your device's actual values in the scenario.
 
 sources:
   wiki: >-
-    Proxmox VE wiki, Multicast notes, section Juniper - JunOS (the querier is configured, on an
+    Proxmox VE wiki, Multicast notes, section Juniper - JunOS (the querier must be configured on an
     interface)
 
 querier: {value: off, source: wiki, verified: false}

@@ -1,25 +1,25 @@
 name: linux-4.20
-title: Linux bridge, kernel 4.20 and stable kernels that took its change
+title: Linux bridge, kernel 4.20 and stable kernels with its router port change
 vendor: Linux
 class: A
 inherits: linux-bridge
 about: >-
-  The Linux bridge as long as it learned no router ports from IGMP queries of 0.0.0.0, as RFC 4541
-  asks; later kernels do again. Such a query still counted as a querier and ended the flooding: the
-  commit is about router ports alone. Emulated.
+  In these kernels, the bridge does not learn router ports from IGMP queries sent from 0.0.0.0, in
+  line with RFC 4541. Later kernels reverted this change. The change affects only router ports, so
+  such a query still counts as an active querier and stops the flooding. This profile is emulated.
 
 sources:
   zero-commit: >-
-    Linux commit 5a2de63fd1a5 (2018: no router ports from queries of 0.0.0.0), until 278e2148c075
-    took it back for IPv4
+    Linux commit 5a2de63fd1a5 (2018: router ports are not learned from queries sent from 0.0.0.0),
+    later reverted for IPv4 by 278e2148c075
   flood-commit: >-
-    Linux commit b00589af3b04 (2013: flood while no querier is known)
+    Linux commit b00589af3b04 (2013: introduced flooding when there is no querier)
   unregistered-commit: >-
-    Linux commit bd4265fe365c (2011: unregistered groups to router ports only)
+    Linux commit bd4265fe365c (2011: unregistered groups are forwarded only to router ports)
   off-commit: >-
-    Linux commit c5c23260594 (the built-in querier is off unless it is switched on)
+    Linux commit c5c23260594 (the built-in querier is disabled by default)
   remembered: >-
-    General knowledge: 4096 groups came with kernel 5.0; not looked up
+    General knowledge: the limit was raised to 4096 groups in kernel 5.0; not looked up
 
 querier: {value: off, source: off-commit, verified: true}
 

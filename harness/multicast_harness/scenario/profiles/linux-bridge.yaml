@@ -5,31 +5,31 @@ class: A
 data_plane: linux-bridge
 habits: linux-bridge
 about: >-
-  The bridge of the kernel, as under Proxmox VE (vmbr) or libvirt. It floods everything until it
-  knows a querier; then unregistered groups go to router ports only. Since its wait for another
-  querier (255 s) is shorter than a membership (260 s), it returns to flooding before entries run
-  out. It sends IGMPv3 reports and leaves to all ports, IGMPv2 reports to router ports. Above 4096
-  groups (mcast_hash_max) it stops snooping. With source_filtering: on it is told mcast_igmp_version
-  3, and keeps sources.
+  The kernel bridge, as used by Proxmox VE (vmbr) and libvirt. It floods all multicast until it detects a
+  querier, and then forwards unregistered groups only to router ports. Its other querier present interval
+  (255 s) is shorter than its membership interval (260 s), so it resumes flooding before the entries
+  expire. It forwards IGMPv3 reports and leaves to all ports, and IGMPv2 reports to router ports. It
+  disables snooping if there are more than 4096 groups (mcast_hash_max). With source_filtering: on, the
+  harness sets mcast_igmp_version to 3, and the bridge tracks sources.
 
 sources:
   measured: >-
     Measured on Linux 6.18 with veth pairs and bridges in network namespaces
   flood-commit: >-
-    Linux commit b00589af3b04 (2013: flood while no querier is known) and measurement on Linux 6.18
+    Linux commit b00589af3b04 (2013: introduced flooding when there is no querier) and measurement on Linux
+    6.18
   unregistered-commit: >-
-    Linux commit bd4265fe365c (2011: unregistered groups to router ports only) and measurement on
-    Linux 6.18
+    Linux commit bd4265fe365c (2011: unregistered groups are forwarded only to router ports) and
+    measurement on Linux 6.18
   zero-commit: >-
-    Linux commit 278e2148c075 (reverts 5a2de63fd1a5 for IPv4: queries from 0.0.0.0 make router
-    ports) and measurement on Linux 6.18
+    Linux commit 278e2148c075 (reverts 5a2de63fd1a5 for IPv4: router ports are learned from queries sent
+    from 0.0.0.0) and measurement on Linux 6.18
   source-code: >-
-    Linux, net/bridge/br_multicast.c: a router port learned from a query lives for the querier
-    interval
+    Linux, net/bridge/br_multicast.c: a router port learned from a query expires after the querier interval
   kernel-source: >-
-    Linux, net/bridge/br_multicast.c and net/ipv4/igmp.c (sources are kept where mcast_igmp_version
-    is 3, as shipped it is 2; PIM hellos make router ports; no check of TTL or Router Alert in IGMP;
-    nothing of the kind else)
+    Linux, net/bridge/br_multicast.c and net/ipv4/igmp.c (sources are tracked if mcast_igmp_version is 3,
+    and the default is 2; router ports are learned from PIM hellos; the TTL and Router Alert option of IGMP
+    messages are not checked; the bridge does not implement the other features that cite this source)
 
 snooping: {value: on, source: measured, verified: true}
 mld_snooping: {value: on, source: measured, verified: true}

@@ -4,16 +4,16 @@ vendor: MikroTik
 class: D
 inherits: rfc-4541
 about: >-
-  Does not snoop as shipped. With igmp-snooping=yes nothing is restricted until the bridge hears a
-  query, or asks itself; then unregistered groups go to router ports only and groups with an entry
-  to their members. A cluster without a querier works for ever. Its own querier asks from 0.0.0.0,
-  whatever address the bridge has, and untagged only: switches that learn no router port from such
-  queries hear its members no better than before.
+  Snooping is disabled by default. With igmp-snooping=yes, the bridge floods all multicast until it
+  receives or sends a query. It then forwards unregistered groups only to router ports, and groups that
+  have a table entry to their members. A cluster without a querier keeps working indefinitely. The built-in
+  querier sends only untagged queries, and always from 0.0.0.0, even if the bridge has an address. Enabling
+  it therefore does not help with neighbouring switches that do not learn router ports from such queries.
 
 sources:
   manual: >-
-    MikroTik, RouterOS documentation, Bridge and IGMP/MLD snooping (help.mikrotik.com, pages
-    59277403, 59277435 and 61046801)
+    MikroTik, RouterOS documentation, Bridge and IGMP/MLD snooping (help.mikrotik.com, pages 59277403,
+    59277435 and 61046801)
 
 snooping: {value: off, source: manual, verified: true}
 mld_snooping: {value: off, source: manual, verified: true}

@@ -4,17 +4,17 @@ vendor: Netgear
 class: B
 inherits: rfc-4541
 about: >-
-  Snooping is off on older models; newer firmware of the M4300 differs. While it snoops it floods
-  unregistered groups, as the FASTPATH family does unless told otherwise, and a router port once
-  learned stays for ever (an expiry of 0). Nearly all of it is general knowledge: set the values of
-  your switch in the scenario.
+  Snooping is disabled by default on older models, but newer M4300 firmware differs. With snooping
+  enabled, the switch floods unregistered groups, which is the default in the FASTPATH family. A
+  learned router port never expires (its expiry time is 0). Nearly all values are based on general
+  knowledge, so set your switch's actual values in the scenario.
 
 sources:
   remembered: >-
     General knowledge of the FASTPATH family; no Netgear document was found for this value
   manual-412: >-
-    Netgear, M4200 and M4300 Series Web Management User Manual, page 412 (IGMP of routed interfaces:
-    robustness 2, startup 2, last member 1 s)
+    Netgear, M4200 and M4300 Series Web Management User Manual, page 412 (IGMP on routed interfaces:
+    robustness 2, startup query count 2, last member query interval 1 s)
 
 snooping: {value: off, source: remembered, verified: false}
 querier: {value: off, source: remembered, verified: false}

@@ -4,10 +4,10 @@ vendor: Netgear
 class: B
 inherits: rfc-4541
 about: >-
-  Snooping and querier are on or off by model: set them in the scenario. Unregistered groups are
-  forwarded unless "block unknown multicast" is chosen, which is unregistered: router-ports. The
-  optional validation of IGMPv3 headers, off by default, is checks: [router-alert, hops, traffic-
-  class].
+  The defaults for snooping and the querier vary by model, so set both in the scenario. Unregistered
+  groups are flooded unless "block unknown multicast" is selected (unregistered: router-ports).
+  IGMPv3 header validation is optional and disabled by default. To model it, set checks:
+  [router-alert, hops, traffic-class].
 
 sources:
   manuals: >-
@@ -17,8 +17,8 @@ sources:
     General knowledge of Netgear's smart switches, which differ by model; no document was found for
     this value
   validation: >-
-    Netgear, user manuals of the GS808E, page 67, and the GS110TPP, page 199 (validation of IGMPv3
-    headers: TTL 1, ToS 0xC0, Router Alert; off by default)
+    Netgear, user manuals of the GS808E, page 67, and the GS110TPP, page 199 (IGMPv3 header
+    validation requires TTL 1, ToS 0xC0 and Router Alert, and is disabled by default)
 
 snooping: {value: on, source: remembered, verified: false}
 querier: {value: off, source: remembered, verified: false}

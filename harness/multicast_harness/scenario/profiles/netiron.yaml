@@ -4,6 +4,6 @@ vendor: Brocade
 class: D
 inherits: brocade-icx
 about: >-
-  Taken to be as FastIron: nothing snoops as shipped, "active" is snooping with a querier and
-  "passive" snooping alone. No document of NetIron was found: set the values of your switch in the
-  scenario.
+  NetIron is assumed to behave like FastIron. Snooping is disabled by default, "active" mode is
+  snooping with a querier, and "passive" mode is snooping without a querier. No NetIron
+  documentation was found, so set your switch's actual values in the scenario.

@@ -1,27 +1,27 @@
 name: ovs-strict
-title: Open vSwitch that snoops and floods nothing unregistered
+title: Open vSwitch with snooping, unregistered groups not flooded
 vendor: Open vSwitch
 class: C
 data_plane: openvswitch
 habits: open-vswitch
 inherits: rfc-4541
 about: >-
-  Not as shipped, but with mcast_snooping_enable and mcast-snooping-disable-flood-unregistered set:
-  unregistered groups go to router ports only. Entries live for 300 s whatever queries say, router
-  ports for 180 s; a leave ends the entry of its port at once, and no group query shortens a life.
-  It has no querier, and none can be switched on: what it inherits about one is never used. In a lab
-  it is the genuine one, with the userspace datapath.
+  This is not the default configuration. Both mcast_snooping_enable and mcast-snooping-disable-flood-unregistered
+  are set, so unregistered groups are forwarded only to router ports. Group entries expire after 300 s regardless of
+  the timers in queries, and router ports expire after 180 s. A leave removes the port's entry immediately, and
+  group-specific queries do not shorten an entry's lifetime. Open vSwitch has no querier, so the inherited querier
+  settings are never used. Labs run the real Open vSwitch with the userspace datapath.
 
 sources:
   code: >-
     Open vSwitch, vswitchd/vswitch.xml, lib/mcast-snooping.c and .h, ofproto/ofproto-dpif-xlate.c
     (disable-flood-unregistered, ageing, leaves, router ports)
   limit: >-
-    Open vSwitch, vswitchd/vswitch.xml and lib/mcast-snooping.c: a table of 2048 groups, in which
-    the one heard least recently gives way. There is no such rule here, so there is no limit
+    Open vSwitch, vswitchd/vswitch.xml and lib/mcast-snooping.c: the table holds 2048 groups, and the least recently
+    reported group is evicted when it is full. The harness does not model eviction, so this profile sets no limit
   code-unread: >-
-    Assumed from lib/mcast-snooping.c of Open vSwitch, which has nothing of the kind; the callers
-    were not looked up
+    Assumed, because lib/mcast-snooping.c in Open vSwitch does not implement this feature; the calling code was not
+    looked up
 
 snooping: {value: on, source: code, verified: true}
 mld_snooping: {value: on, source: code, verified: true}

@@ -1,29 +1,29 @@
 name: rfc-4541
-title: What the RFCs say, no particular platform
+title: RFC defaults, no particular platform
 vendor: none
 class: C
 data_plane: emulated
 habits: none
 about: >-
-  RFC 4541's recommendations for a switch that snoops, and the timers of RFC 9776 and RFC 9777. Where
-  they leave a choice, this is the plainest one. Profiles of platforms inherit from it what nobody has
-  read in a document of their vendors.
+  This profile follows the RFC 4541 recommendations for snooping switches, with the timers from RFC
+  9776 and RFC 9777. Where the RFCs leave a choice, it uses the simplest option. Platform profiles
+  inherit from this profile any value that has not been looked up in the vendor's documentation.
 
 sources:
   reports: >-
-    RFC 4541 section 2.1.1 (1) (reports go to router ports; a query of 0.0.0.0 makes none)
+    RFC 4541 section 2.1.1 (1) (reports go to router ports; queries from 0.0.0.0 create no router port)
   proxy-queries: >-
-    RFC 4541 section 2.1.1 (4) (after a change of the spanning tree a switch may ask for members;
-    queries of 0.0.0.0 take no part in the election)
+    RFC 4541 section 2.1.1 (4) (a switch may send a query after a spanning tree topology change;
+    queries sent from 0.0.0.0 do not count in the querier election)
   unregistered: >-
-    RFC 4541 section 2.1.2 (3) (unregistered groups have to reach the routers; that they flood is
-    allowed; reports of IGMPv3 may be read without their sources)
+    RFC 4541 section 2.1.2 (3) (unregistered groups must be forwarded to router ports and may be
+    flooded; the source lists in IGMPv3 reports may be ignored)
   addresses: >-
-    RFC 4541 section 2.1.2 (5) (a switch that can look up IP addresses should)
+    RFC 4541 section 2.1.2 (5) (forwarding by IP address is preferred if the switch supports it)
   timers: >-
-    RFC 9776 section 8, and RFC 9777 section 9 for MLD; they are the same in RFC 2236 section 8
+    RFC 9776 section 8, and RFC 9777 section 9 for MLD; RFC 2236 section 8 specifies the same values
   choice: >-
-    Left open by the RFCs; the plainest choice is taken, by definition of this profile
+    Not specified by the RFCs; this profile is defined to use the simplest option
 
 snooping: {value: on, source: choice, verified: true}
 mld_snooping: {value: off, source: choice, verified: true}

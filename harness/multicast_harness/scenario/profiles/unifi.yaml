@@ -4,14 +4,14 @@ vendor: Ubiquiti
 class: B
 inherits: rfc-4541
 about: >-
-  Snooping is a choice of each network, the querier a choice of switches, and unregistered groups
-  are flooded or dropped as the administrator says. Only these fields are documented, not what they
-  begin with: set them in the scenario.
+  Snooping is configured per network, and the querier is configured by selecting switches. The
+  administrator chooses whether unregistered groups are flooded or dropped. These settings are
+  documented but their defaults are not, so set them in the scenario.
 
 sources:
   fields: >-
-    fabianishere/udm-iptv, issue 408, a comment that lists the fields of the UniFi controller; what
-    they begin with is general knowledge
+    fabianishere/udm-iptv, issue 408, a comment that lists the UniFi controller's settings; their
+    defaults are general knowledge
   remembered: >-
     General knowledge of UniFi; no document was found for this value
 

@@ -1,17 +1,17 @@
 name: vmware-vds-snooping
-title: VMware vSphere distributed switch that snoops
+title: VMware vSphere distributed switch, IGMP/MLD snooping
 vendor: VMware
 class: C
 inherits: rfc-4541
 about: >-
-  The filtering mode IGMP/MLD snooping, which is chosen, not shipped (vSphere 6.0 and later).
-  Forwards by IP address, and for IGMPv3 by source. It asks for members itself where no querier on
-  the physical network does. The uplinks are its router ports: name them under router_ports.
+  This profile models the IGMP/MLD snooping filtering mode (vSphere 6.0 and later), which is not the default.
+  The switch forwards by group IP address, and with IGMPv3 also by source. It sends its own queries if there
+  is no querier on the physical network. The uplinks are its router ports, so list them under router_ports.
 
 sources:
   snooping: >-
-    VMware, vSphere Networking 6.0 and later, Multicast Filtering Modes and Enable Multicast
-    Snooping (RFC 4541 by IP address, sources in IGMPv3, own general queries)
+    VMware, vSphere Networking 6.0 and later, Multicast Filtering Modes and Enable Multicast Snooping (RFC
+    4541 snooping by IP address; source filtering with IGMPv3; the switch sends its own general queries)
   remembered: >-
     General knowledge of vSphere; no document was found for this value
 

@@ -4,28 +4,28 @@ vendor: VMware
 class: C
 inherits: rfc-4541
 about: >-
-  Filters by the multicast MAC addresses that the guests' adapters register, and neither asks nor
-  interprets IGMP: what it inherits about queriers and queries means nothing here. That is expressed
-  as snooping that looks up MAC addresses, whose entries never age and end with the leave; it takes
-  memberships from the guests' reports, which a guest sends when it registers. What no guest
-  registered goes to the uplinks alone: name each of them under router_ports. A cluster without a
-  querier therefore works for ever here, and groups that share a MAC address reach the members of
-  all. An adapter with more than 32 addresses gets everything.
+  The switch filters on the multicast MAC addresses that guest adapters register. It does not send queries
+  or interpret IGMP, so the inherited querier and query settings have no effect. This is modelled as
+  snooping with MAC address lookup, where entries never age out and a leave removes them. The model learns
+  memberships from the reports that guests send when they register an address. Groups that no guest has
+  registered are forwarded only to the uplinks, so list every uplink under router_ports. A cluster without a
+  querier keeps working indefinitely. Groups that share a MAC address are delivered to the members of all of
+  those groups. An adapter that registers more than 32 addresses receives all multicast traffic.
 
 sources:
   modes: >-
-    VMware, vSphere Networking 6.0 and later, Multicast Filtering Modes (basic mode: by the
-    multicast MAC addresses that guests register; IGMP is not interpreted and goes to the router)
+    VMware, vSphere Networking 6.0 and later, Multicast Filtering Modes (basic mode filters on the multicast
+    MAC addresses that guests register; IGMP messages are forwarded to the router without being interpreted)
   limit: >-
     VMware, vSphere Networking 6.0 and later, Multicast Filtering Modes (a virtual machine that is
-    subscribed to more than 32 multicast MAC addresses receives what it did not subscribe to)
+    subscribed to more than 32 multicast MAC addresses also receives groups that it did not subscribe to)
   remembered: >-
     General knowledge of vSphere; no document was found for this value
   router-port: >-
-    The uplink is a static router port of the scenario; that a query on another port makes one too
-    is this project's approximation, and its times are those of RFC 2236 section 8
+    The scenario declares the uplink as a static router port. Learning further router ports from queries is
+    this project's approximation, and uses the timers from RFC 2236 section 8
   no-stp: >-
-    General knowledge: the switch takes no part in spanning tree
+    General knowledge: the switch does not participate in spanning tree
 
 snooping: {value: on, source: modes, verified: true}
 mld_snooping: {value: on, source: modes, verified: true}
