@@ -1,17 +1,23 @@
-"""Bring-up and tear-down side by side: this harness, Mininet with LinuxBridge, and ``ip -batch``.
+"""Compare lab bring-up and tear-down times for this harness, Mininet with LinuxBridge, and ``ip -batch``.
 
     python benchmarks/bringup.py [--quick] [--sizes 10,50,200,500,1000,10x50] [--rounds 3]
                                  [--mininet-python PATH]
 
-"ready" is the time until every bridge port is FORWARDING and IF_OPER_UP, by one and the same check for all.
-"down" is the time until the kernel has really finished: sentinel namespaces are queued behind the lab's
-own, the kernel cleans namespaces up in order, so when the last sentinel's cable is gone, so is the lab.
-What that costs without any lab is measured first and printed; it is in every figure. Every measurement is a
-fresh process in a fresh network namespace; imports are not timed. Methods alternate and change order every
-round; medians are printed. Needs root. Mininet is run by ``--mininet-python`` (an interpreter with
-``mininet`` and ``pyroute2``) and needs the programs mnexec, brctl and ifconfig; a peer that is not
-installed is skipped, and the table says why. "netlink" is the floor: the same devices made by one thread that
-does nothing else. A size such as 10x50 is ten switches of fifty hosts around a core switch.
+"ready" is the time until every bridge port is FORWARDING and IF_OPER_UP. All methods use the same check.
+
+"down" is the time until the kernel has finished cleaning up. The kernel removes namespaces in order, so the
+benchmark queues sentinel namespaces behind the lab's namespaces and waits for the last sentinel's veth pair
+to disappear. The overhead of this check is measured first, without a lab, and printed. It is included in
+every "down" time.
+
+Each measurement runs in a new process and a new network namespace, and excludes import time. The methods
+alternate, their order is reversed every round, and medians are printed. The "netlink" method is the baseline:
+a single thread creates the same devices and does nothing else. A size such as 10x50 means ten switches with
+fifty hosts each, connected to a core switch.
+
+The benchmark requires root. Mininet runs under ``--mininet-python`` (an interpreter with ``mininet`` and
+``pyroute2``) and requires mnexec, brctl and ifconfig. A method that is not installed is skipped, and the
+reason is printed.
 """
 
 from __future__ import annotations
@@ -51,12 +57,12 @@ QUICK_SIZES = "10,50,200"
 LIMIT_S = 600.0
 SENTINELS = 3
 SINGLE_ROUND_FROM = 500
-"""Mininet takes half a minute to a minute for so many hosts: unless asked for more, one round must do."""
+"""Host count from which the default is one round, because Mininet takes 30 to 60 s at this size."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Size:
-    """``switches`` with ``hosts`` each; more than one switch hang on a core switch."""
+    """A topology of ``switches`` switches with ``hosts`` hosts each. Multiple switches share a core."""
 
     switches: int
     hosts: int
@@ -80,9 +86,10 @@ class Size:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Sample:
-    """Seconds, and the proportional set size of the process tree with the lab up.
+    """One measurement: times in seconds, and the proportional set size of the process tree with the lab up.
 
-    Imports count. Of a peer only what comes on top of this file's own tools counts.
+    The memory figure includes imported modules. For third-party tools, it excludes the memory used by the
+    benchmark itself.
     """
 
     ready_s: float
@@ -90,11 +97,11 @@ class Sample:
     pss_mb: float
 
 
-# --- what all methods are measured with -------------------------------------------------------------------
+# --- measurement helpers shared by all methods ------------------------------------------------------------
 
 
 class Sentinel:
-    """Tells when the kernel has cleaned up every namespace that was released before ``wait``."""
+    """Detects when the kernel has cleaned up every namespace that was released before ``wait``."""
 
     def __init__(self) -> None:
         self._watch = create_namespace()
@@ -102,10 +109,11 @@ class Sentinel:
             self._netlink = NetlinkSocket()
 
     def wait(self) -> None:
-        """Wait for three sentinels, one after the other.
+        """Create three sentinel namespaces in turn, and wait for the kernel to remove each of them.
 
-        The first may share a batch with the lab. A batch ends with an RCU barrier, after which namespaces
-        that only a closing socket still held are queued: those share a batch with the second at the latest.
+        The first sentinel may be in the same clean-up batch as the lab. Each batch ends with an RCU barrier,
+        after which the kernel queues any namespaces that were held only by a closing socket. Those namespaces
+        are cleaned up no later than the second sentinel.
         """
         for _ in range(SENTINELS):
             self._wait_for_one()
@@ -121,7 +129,7 @@ class Sentinel:
         deadline_s = time.monotonic() + LIMIT_S
         while len(list(self._netlink.dump(link_states.get_links()))) > 1:
             if time.monotonic() > deadline_s:
-                raise TimeoutError("the kernel has not finished its tear-down")
+                raise TimeoutError("timed out waiting for the kernel to remove the namespaces")
             time.sleep(0.001)
 
 
@@ -130,12 +138,15 @@ def passing_ports(netlink: NetlinkSocket) -> int:
 
 
 def wait_for_ports(count: int) -> None:
-    """Wait until so many ports of this namespace's bridges pass frames (for the peers, who do not wait)."""
+    """Wait until ``count`` bridge ports in this namespace are forwarding.
+
+    The harness waits for this itself, but the other methods do not.
+    """
     deadline_s = time.monotonic() + LIMIT_S
     with NetlinkSocket() as netlink:
         while (found := passing_ports(netlink)) < count:
             if time.monotonic() > deadline_s:
-                raise TimeoutError(f"{found} of {count} ports forwarding")
+                raise TimeoutError(f"timed out with only {found} of {count} ports forwarding")
             time.sleep(0.002)
 
 
@@ -172,7 +183,7 @@ def timed(build: Callable[[], None], close: Callable[[], None], tools_mb: float 
     return Sample(ready_s=ready_s, down_s=time.monotonic() - start_s, pss_mb=pss_mb)
 
 
-# --- the methods, each run in a process of its own --------------------------------------------------------
+# --- the methods, each run in a separate process ----------------------------------------------------------
 
 
 def measure_harness(size: Size) -> Sample:
@@ -202,7 +213,7 @@ def measure_harness(size: Size) -> Sample:
         ]
         switches.append(SwitchSpec(name="core", mac="02:01:00:00:00:ff"))
     for switch in range(len(switches)):
-        # Peers leave the kernel's snooping on, so it is on here too.
+        # The other methods leave kernel snooping enabled, so enable it here too.
         old = switches[switch]
         switches[switch] = SwitchSpec(name=old.name, mac=old.mac, options={"mcast_snooping": 1})
     fabric = Fabric(switches=switches, hosts=hosts, links=links)
@@ -211,7 +222,7 @@ def measure_harness(size: Size) -> Sample:
 
 def measure_mininet(size: Size) -> Sample:
     tools_mb = tree_pss_mb()
-    # Mininet lives in another interpreter's packages, where only this method runs.
+    # Mininet may be installed only for --mininet-python, which runs only this method.
     from mininet.log import setLogLevel  # type: ignore[import-not-found]  # noqa: PLC0415
     from mininet.net import Mininet  # type: ignore[import-not-found]  # noqa: PLC0415
     from mininet.nodelib import LinuxBridge  # type: ignore[import-not-found]  # noqa: PLC0415
@@ -238,7 +249,7 @@ def measure_mininet(size: Size) -> Sample:
 
 
 def measure_ip_batch(size: Size) -> Sample:
-    """One ``ip -batch`` for the links and one for each host, in named namespaces."""
+    """Build the lab in named namespaces, with one ``ip -batch`` call for the links and one per host."""
     subprocess.run(("mount", "-t", "tmpfs", "tmpfs", "/run"), check=True)
     hosts = [f"h{number}" for number in range(size.total)]
     up, rest = [f"netns add {host}" for host in hosts], []
@@ -291,18 +302,18 @@ METHODS: dict[str, Callable[[Size], Sample]] = {
 
 
 def child(method: str, size: Size) -> None:
-    """Measure once and print the sample as JSON; the caller gave this process namespaces of its own."""
+    """Take one measurement and print it as JSON. The caller must start this process in new namespaces."""
     raise_fd_limit()
     unshare(CLONE_NEWNET)
     sample = METHODS.get(method, measure_nothing)(size)
     print(json.dumps({"ready_s": sample.ready_s, "down_s": sample.down_s, "pss_mb": sample.pss_mb}))
 
 
-# --- the parent -------------------------------------------------------------------------------------------
+# --- the parent process -----------------------------------------------------------------------------------
 
 
 def why_not(method: str, python: str) -> str | None:
-    """Return why a method cannot run here, or None."""
+    """Return the reason why a method cannot run on this host, or None if it can run."""
     needed = {"mininet": ("mnexec", "brctl", "ifconfig"), "ip-batch": ("ip",)}.get(method, ())
     missing = [program for program in needed if shutil.which(program) is None]
     if missing:
@@ -318,7 +329,7 @@ def run_child(method: str, size: Size, python: str) -> Sample:
     command = ("unshare", "--net", "--mount", python, __file__, "--child", method, "--sizes", str(size))
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=LIMIT_S)
     if done.returncode:
-        raise SystemExit(f"{method} at {size} failed:\n{done.stderr[-2000:]}")
+        raise SystemExit(f"{method} failed at size {size}:\n{done.stderr[-2000:]}")
     return Sample(**json.loads(done.stdout.splitlines()[-1]))
 
 
@@ -353,7 +364,7 @@ def measure(sizes: Sequence[tuple[Size, int]], pythons: dict[str, str]) -> dict[
 
 def table(sizes: Sequence[Size], medians: dict[tuple[str, str], Sample]) -> str:
     head = (
-        f"{'hosts':>6}  {'method':<9} {'ready s':>8} {'down s':>8} {'both s':>8} {'times':>7} {'PSS MB':>7}"
+        f"{'hosts':>6}  {'method':<9} {'ready s':>8} {'down s':>8} {'total s':>8} {'ratio':>7} {'PSS MB':>7}"
     )
     lines = [head]
     for size in sizes:
@@ -373,10 +384,10 @@ def table(sizes: Sequence[Size], medians: dict[tuple[str, str], Sample]) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--quick", action="store_true", help=f"sizes {QUICK_SIZES}, one round")
-    parser.add_argument("--sizes", help=f"comma-separated, default {SIZES}")
-    parser.add_argument("--rounds", type=int, help="default 3, and 1 for large sizes")
-    mininet = "interpreter that has mininet and pyroute2"
+    parser.add_argument("--quick", action="store_true", help=f"run one round with sizes {QUICK_SIZES}")
+    parser.add_argument("--sizes", help=f"comma-separated lab sizes (default: {SIZES})")
+    parser.add_argument("--rounds", type=int, help="number of rounds (default: 3, or 1 for large sizes)")
+    mininet = "Python interpreter that has mininet and pyroute2 installed"
     parser.add_argument("--mininet-python", default=sys.executable, help=mininet)
     parser.add_argument("--child", help=argparse.SUPPRESS)
     options = parser.parse_args()
@@ -394,9 +405,9 @@ def main() -> None:
             pythons[method] = python
     print(f"Linux {platform.release()}, {os.cpu_count()} cores, Python {platform.python_version()}")
     nothing = [run_child("nothing", sizes[0], sys.executable).down_s for _ in range(3)]
-    print(f"in every figure of down: {statistics.median(nothing):.3f} s, the cost of measuring no lab")
+    print(f"every tear-down time includes {statistics.median(nothing):.3f} s of measurement overhead")
     counted = [(size, rounds_of(size, options.rounds, quick=options.quick)) for size in sizes]
-    print("medians of rounds: " + ", ".join(f"{rounds} at {size}" for size, rounds in counted))
+    print("rounds per median: " + ", ".join(f"{rounds} at size {size}" for size, rounds in counted))
     print(table(sizes, measure(counted, pythons)))
 
 

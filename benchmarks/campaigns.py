@@ -1,9 +1,10 @@
-"""How long a table of predictions takes on one core, on all of this machine, and on three Dask workers here.
+"""Time a table of predictions on one core, on all cores, and on three local Dask workers.
 
 python benchmarks/campaigns.py [--rounds 3]
 
-Each round makes the same table in all three ways; prints medians. The workers share this machine's cores, so
-what they take longer than its own processes is what Dask costs. Needs distributed.
+Each round computes the same table with all three executors, and medians are printed. The workers share this
+host's cores, so the difference between the Dask and all-cores times is Dask's overhead. Requires the
+distributed package.
 """
 
 from __future__ import annotations
@@ -28,8 +29,8 @@ sys.path.insert(0, str(ROOT))
 from tests.dask_cluster import dask_cluster  # noqa: E402
 
 SCENARIO = """\
-scenario: nobody asks
-source: made up
+scenario: no querier
+source: benchmark
 speed: 100
 duration: 300s
 network:
@@ -39,8 +40,8 @@ traffic: {totem: {group: 239.192.3.20, rate: 1/s}}
 expect: [{deliver: totem, result: all}]
 """
 TABLES = {
-    "500 of 3 nodes": ("seed=1..500",),
-    "20 of 100 nodes": ("seed=1..20", "nodes.n.count=100"),
+    "500 x 3 nodes": ("seed=1..500",),
+    "20 x 100 nodes": ("seed=1..20", "nodes.n.count=100"),
 }
 
 
@@ -54,14 +55,14 @@ def main() -> None:
         dask_cluster(Path(folder)) as begun,
         Cluster(begun.address) as cluster,
     ):
-        file = Path(folder, "nobody-asks.scenario.yaml")
+        file = Path(folder, "no-querier.scenario.yaml")
         file.write_text(SCENARIO, encoding="utf-8")
         variant = load(file).variants[0]
         ways = {"one core": Campaign(jobs=1), "all cores": Campaign(), "Dask": Campaign(cluster=cluster)}
         print(f"{'predictions':<16}" + "".join(f"{way:>12}" for way in ways))
         for name, axes in TABLES.items():
             question = Question(variant=variant, axes=read_axes(axes))
-            list(answers(question, by=ways["Dask"]))  # the workers import the harness
+            list(answers(question, by=ways["Dask"]))  # warm-up: the workers import the harness
             times: dict[str, list[float]] = {way: [] for way in ways}
             tables: list[list[Row]] = []
             for _ in range(given.rounds):

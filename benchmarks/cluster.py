@@ -1,13 +1,15 @@
-"""A ring of the harness's own nodes beside Debian's corosync: how soon it forms, and what it costs.
+"""Compare ring formation time and resource use for the harness's cluster nodes and Debian's corosync.
 
 python benchmarks/cluster.py [--nodes 3,8,16,32] [--transports udp,udpu,knet] [--messages 5/s] [--size 200]
 
-Both run in the same lab, in this machine's seconds: a kernel bridge without snooping, a namespace a node.
-Nodes start a quarter of a second apart, since many corosyncs that start at once abort. "formed" is the time
-from the last start to a ring of all in every node, or "none" if there was none in time. Every node's
-application sends messages to all others. "sent" and "received" are packets and kilobytes a second, as the
-kernel counted them on a node's interface, the same as on its port of the switch; "busy" is the share of all
-processors' time. The harness has no kronosnet of its own.
+Both run in real time in the same lab: a kernel bridge without snooping, and one namespace per node. Nodes
+start 0.25 s apart, because corosync aborts if many instances start at once. The application on each node
+sends messages to all other nodes. The harness does not implement kronosnet.
+
+"formed" is the time from the last node's start until every node reports a complete ring, or "none" if that
+did not happen in time. "sent" and "received" are packets and kilobytes per second, taken from the kernel's
+counters for a node's interface, which match the counters for its switch port. "busy" is the CPU utilisation
+across all cores.
 """
 
 from __future__ import annotations
@@ -50,12 +52,12 @@ expect:
 APART_S = 0.25
 FORMS_WITHIN_S, AND_FOR_EACH_NODE_S = 5.0, 1.0
 COUNTERS = {"received": 1, "packets received": 2, "sent": 9, "packets sent": 10}
-"""The columns of /proc/net/dev."""
+"""The column index of each counter in /proc/net/dev."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Case:
-    """One line of the table."""
+    """The parameters for one row of the result table."""
 
     nodes: int
     transport: str
@@ -66,13 +68,13 @@ class Case:
 
     @property
     def last_start_s(self) -> float:
-        """When the last node starts."""
+        """The start time of the last node."""
         return (self.nodes - 1) * APART_S
 
 
 @dataclass(slots=True)
 class Watch:
-    """What the records of a run say."""
+    """A record consumer that stores when each node first reports a complete ring."""
 
     nodes: int
     last_start_s: float
@@ -83,7 +85,7 @@ class Watch:
             self.whole.setdefault(record.host, record.at_s)
 
     def formed(self) -> str:
-        """The time from the last start to the last node in a whole ring."""
+        """Format the time from the last node's start until all nodes report a complete ring."""
         if len(self.whole) < self.nodes:
             return "none"
         return f"{max(self.whole.values()) - self.last_start_s:.2f}"
@@ -107,7 +109,7 @@ def plan_of(case: Case) -> Plan:
 
 
 class CountedLab(Lab):
-    """Counts what passes the nodes' interfaces, and how busy the machine is, from ``from_s`` to the end."""
+    """A lab that measures interface traffic and CPU utilisation from ``from_s`` to the end of the run."""
 
     def __init__(self, plan: Plan, folder: Path, watch: Watch, from_s: float) -> None:
         super().__init__(plan, Options(folder=folder), watch)
@@ -115,7 +117,7 @@ class CountedLab(Lab):
         self._load = CpuLoad()
         self._before = dict.fromkeys(COUNTERS, 0)
         self.passed = dict.fromkeys(COUNTERS, 0)
-        """What the nodes' interfaces counted, all together."""
+        """The interface counters, summed over all nodes."""
         self.busy = 0.0
 
     def walk(self) -> None:
@@ -143,7 +145,7 @@ class CountedLab(Lab):
 
 
 def measure(case: Case) -> None:
-    """Run one ring, and print its line."""
+    """Run one cluster and print its row of the table."""
     isolate()
     plan = plan_of(case)
     watch = Watch(nodes=case.nodes, last_start_s=case.last_start_s)
@@ -152,23 +154,23 @@ def measure(case: Case) -> None:
         lab.build()
         lab.settle()
         lab.walk()
-    each = {name: count / case.nodes / case.seconds for name, count in lab.passed.items()}
+    rates = {name: count / case.nodes / case.seconds for name, count in lab.passed.items()}
     program = "corosync" if case.tool == "system" else "harness"
     print(
         f"{case.transport:>9} {case.nodes:>5} {program:>9} {watch.formed():>8} "
-        f"{each['packets sent']:>6.0f} {each['sent'] / 1000:>6.1f} "
-        f"{each['packets received']:>8.0f} {each['received'] / 1000:>6.1f} {lab.busy:>5.0%}",
+        f"{rates['packets sent']:>6.0f} {rates['sent'] / 1000:>6.1f} "
+        f"{rates['packets received']:>8.0f} {rates['received'] / 1000:>6.1f} {lab.busy:>5.0%}",
         flush=True,
     )
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--nodes", default="3,8,16,32", help="node counts")
+    parser.add_argument("--nodes", default="3,8,16,32", help="comma-separated node counts")
     parser.add_argument("--transports", default="udp,udpu,knet")
-    parser.add_argument("--seconds", type=float, default=10.0, help="how long each is measured")
-    parser.add_argument("--messages", default="5/s", help="that each node's application sends")
-    parser.add_argument("--size", type=int, default=200, help="bytes of a message")
+    parser.add_argument("--seconds", type=float, default=10.0, help="measurement time per case")
+    parser.add_argument("--messages", default="5/s", help="message rate of each node's application")
+    parser.add_argument("--size", type=int, default=200, help="message size in bytes")
     arguments, _ = parser.parse_known_args()
     tools = ["native", "system"] if find("corosync") else ["native"]
     print("transport nodes   program formed s   sent   kB/s received   kB/s  busy")
@@ -183,7 +185,7 @@ def main() -> None:
                     size=arguments.size,
                     seconds=arguments.seconds,
                 )
-                # A lab leaves its process in namespaces of its own.
+                # Fork for each lab, because a lab moves its process into new namespaces.
                 process = multiprocessing.get_context("fork").Process(target=measure, args=(case,))
                 process.start()
                 process.join()

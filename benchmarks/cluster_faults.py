@@ -1,11 +1,11 @@
-"""What faults do to a ring of the harness's own nodes, and to Debian's corosync in the same lab.
+"""Compare how faults affect the harness's cluster nodes and Debian's corosync in the same lab.
 
 python benchmarks/cluster_faults.py [--faults mute,deaf] [--at-once 4]
 
-Three nodes start at second 1 and send ten messages a second each, with corosync's own timers in this
-machine's seconds. The fault comes at second 5, or is there from the start. A line shows how the nodes are
-together at second 40, who of them has quorum, when after second 5 the first node had a new ring, and how many
-new rings each node had from then on.
+Three nodes start at 1 s, and each sends ten messages per second. They run in real time with corosync's
+default timers. The fault is either injected at 5 s or present from the start. Each row shows the ring
+memberships at 40 s, the nodes that have quorum, the delay from 5 s until the first node forms a new ring, and
+the number of new rings that each node forms after 5 s.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ ALL = ("n1", "n2", "n3")
 
 
 def lost(at_s: float, *nodes: str, to: bool = False) -> str:
-    """Steps that lose the multicast of nodes, or what comes to them."""
+    """Return timeline steps that drop multicast sent by the nodes, or sent to them if ``to`` is set."""
     ways = (f"from: sw1, to: {node}" if to else f"from: {node}, to: sw1" for node in nodes)
     return ", ".join(f"{{at: {at_s}s, silence: {{{way}, only: multicast}}}}" for way in ways)
 
@@ -61,7 +61,7 @@ FAULTS = {
     "firewall": {"node": ', firewall: {iptables: ["-A INPUT -d 224.0.0.0/4 -p udp -j DROP"]}'},
 }
 OVER_UNICAST = ("blocked", "no querier")
-"""Faults that are tried with udpu and kronosnet too."""
+"""Faults that are also tested with the udpu and kronosnet transports."""
 
 
 def plan_of(folder: str, fault: str, transport: str, tool: str) -> Plan:
@@ -72,7 +72,7 @@ def plan_of(folder: str, fault: str, transport: str, tool: str) -> Plan:
 
 
 def outcome_of(case: tuple[str, str, str]) -> str:
-    """Run one ring, and say what became of it."""
+    """Run one cluster and return the result columns of its table row."""
     with tempfile.TemporaryDirectory() as folder:
         plan = plan_of(folder, *case)
         outcome = run_plan(RunRequest(plan=plan, backend="netns", parent=Path(folder)))
@@ -96,7 +96,7 @@ def outcome_of(case: tuple[str, str, str]) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--faults", default=",".join(FAULTS))
-    parser.add_argument("--at-once", type=int, default=4, help="how many rings run side by side")
+    parser.add_argument("--at-once", type=int, default=4, help="number of clusters to run in parallel")
     arguments, _ = parser.parse_known_args()
     faults = arguments.faults.split(",")
     pairs = [(fault, "udp") for fault in faults]
@@ -105,9 +105,9 @@ def main() -> None:
     ]
     tools = ("native", "system") if find("corosync") else ("native",)
     cases = [(*pair, tool) for pair in pairs for tool in tools]
-    head = ("fault", "over", "program", "rings", "quorate", "first", "new rings")
+    head = ("fault", "via", "program", "rings", "quorate", "first", "new rings")
     print("{:<23} {:<5} {:<9} {:<13} {:<10} {:>7} {:>9}".format(*head))
-    # A lab leaves its process in namespaces of its own.
+    # Use a new process for each lab, because a lab moves its process into new namespaces.
     with multiprocessing.get_context("fork").Pool(arguments.at_once, maxtasksperchild=1) as pool:
         for (fault, transport, tool), line in zip(
             cases, pool.imap(outcome_of, cases, chunksize=1), strict=True

@@ -1,10 +1,11 @@
-"""The shipped scenarios of clusters, run by the harness's own nodes and by Debian's corosync.
+"""Run the bundled cluster scenarios with the harness's cluster nodes and with Debian's corosync.
 
 python benchmarks/cluster_scenarios.py [--only wrong-port] [--at-once 8]
 
-The harness's nodes are predicted, as `mcast predict scenarios/cluster` does. The installed corosync runs
-in labs, in this machine's seconds: twelve minutes for all, eight at once. A line shows how many expectations
-hold for each, and what those that part got.
+The harness's nodes run in the model, as with `mcast predict scenarios/cluster`. The installed corosync runs
+in real-time labs, which takes twelve minutes in total with eight labs in parallel. Each row shows how many
+expectations pass with each implementation. Where the verdicts differ, the expected result and corosync's
+result are printed below the row.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ FOLDER = Path(__file__).parents[1] / "scenarios" / "cluster"
 
 
 def of_corosync(only: str) -> Iterator[LoadedVariant]:
-    """Every variant with a cluster that the harness's own nodes form."""
+    """Yield every variant whose cluster uses the harness's own corosync implementation."""
     for path in sorted(FOLDER.glob(f"{only or '*'}.scenario.yaml")):
         for variant in load(path).variants:
             uses = variant.scenario.traffic.values()
@@ -37,7 +38,7 @@ def of_corosync(only: str) -> Iterator[LoadedVariant]:
 
 
 def installed(variant: LoadedVariant) -> Plan:
-    """The same with the installed program, at the speed of this machine's clock."""
+    """Build a plan that runs the variant in real time with the installed corosync."""
     traffic = {
         name: use.model_copy(update={"tool": "system"}) if isinstance(use, CorosyncUse) else use
         for name, use in variant.scenario.traffic.items()
@@ -47,14 +48,14 @@ def installed(variant: LoadedVariant) -> Plan:
 
 
 def of_clusters(verdicts: tuple[Verdict, ...]) -> tuple[Verdict, ...]:
-    """What both programs can be asked: the installed one keeps no record of each message."""
-    return tuple(one for one in verdicts if isinstance(one.expectation, ExpectCluster))
+    """Return only the cluster verdicts, because the installed corosync does not record each message."""
+    return tuple(verdict for verdict in verdicts if isinstance(verdict.expectation, ExpectCluster))
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--only", default="", help="one scenario, by its name")
-    parser.add_argument("--at-once", type=int, default=8, help="how many labs run side by side")
+    parser.add_argument("--only", default="", help="run only the scenario with this name")
+    parser.add_argument("--at-once", type=int, default=8, help="number of labs to run in parallel")
     arguments, _ = parser.parse_known_args()
     variants = tuple(of_corosync(arguments.only))
     print(f"{'scenario':<55} harness  corosync")
@@ -69,8 +70,11 @@ def main() -> None:
                 print(f"{plan.name:<55} {other.error}")
                 continue
             pairs = tuple(zip(of_clusters(own.verdicts), of_clusters(other.verdicts), strict=True))
-            held = (sum(one[at].status is Status.PASSED for one in pairs) for at in (0, 1))
-            print(f"{plan.name:<55} {'  '.join(f'{count} of {len(pairs)}' for count in held)}", flush=True)
+            passed_counts = (sum(pair[at].status is Status.PASSED for pair in pairs) for at in (0, 1))
+            print(
+                f"{plan.name:<55} {'  '.join(f'{count} of {len(pairs)}' for count in passed_counts)}",
+                flush=True,
+            )
             for native, system in pairs:
                 if native.status is not system.status:
                     print(f"  expected: {system.expected}\n  corosync: {system.got}", flush=True)

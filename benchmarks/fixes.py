@@ -1,11 +1,12 @@
-"""What `mcast fix` finds for the faults in scenarios/, beside the fixes that their files have.
+"""Compare the fixes that `mcast fix` finds for the faults in scenarios/ with the fixes in the scenario files.
 
 python benchmarks/fixes.py [--only two-switches] [--within 60]
 
-Each fault is to keep what a fix of its file promises of deliveries, clusters and tools. A line shows how many
-changes the smallest set has that heals it, how many the file's own fix has, the time to the first set that
-the model found to heal, and the best set. Where every fix of a file is a new cable, another host or a step in
-time, no configuration can heal the fault, and the line says which of these it is.
+For each fault, the search must satisfy the delivery, cluster and tool expectations of a fix variant in the
+same file. Each row shows the number of changes in the smallest fix found, the number of changes in the file's
+own fix, the time until the model found the first fix, and the best fix. If every fix in a file requires a
+link change, a host change or a timed action, no configuration change can resolve the fault, and the row shows
+which of these is required.
 """
 
 from __future__ import annotations
@@ -35,12 +36,12 @@ Place = tuple[str, ...]
 
 
 class Remedy(StrEnum):
-    """What a fix of a file changes."""
+    """The kind of change that a fix variant makes."""
 
     CONFIGURATION = "configuration"
-    CABLE = "another cable"
-    HOST = "another host"
-    TIME = "a step in time"
+    CABLE = "a link change"
+    HOST = "a host change"
+    TIME = "a timed action"
 
 
 NOT_CONFIGURED = {
@@ -48,7 +49,7 @@ NOT_CONFIGURED = {
     **dict.fromkeys(("host", "port", "starts", "start"), Remedy.HOST),
     **dict.fromkeys(("start_querier", "stop_querier", "join", "leave", "restart_switch"), Remedy.TIME),
 }
-"""Keys of a scenario that no administrator can type."""
+"""Scenario keys that do not correspond to a configuration command."""
 SAID_OF_IT = frozenset(
     {"expect", "role", "about", "why", "scenario", "source", "symptom", "speed", "duration", "emulated"}
 )
@@ -56,7 +57,7 @@ SAID_OF_IT = frozenset(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Row:
-    """A fault, and what was found for it."""
+    """A fault and its search result."""
 
     name: str
     remedy: Remedy
@@ -65,19 +66,23 @@ class Row:
 
     @property
     def is_healed(self) -> bool:
-        """Whether a set heals it that is no larger than the fix of the file."""
+        """Whether the search found a fix with no more changes than the file's own fix."""
         return bool(self.found.fixes) and self.found.size <= self.changes
 
     def __str__(self) -> str:
         if not self.found.fixes:
-            none = "none" if self.remedy is Remedy.CONFIGURATION else f"none: it needs {self.remedy}"
+            none = "none" if self.remedy is Remedy.CONFIGURATION else f"none: requires {self.remedy}"
             return f"{self.name:<72} -    {self.changes}         {none}"
         best = " and ".join(move.text for move in self.found.fixes[0].moves)
         return f"{self.name:<72} {self.found.size} of {self.changes} {self.found.first_s:>6.1f} s  {best}"
 
 
 def row(name: str, fault: LoadedVariant, fixes: list[LoadedVariant], within_s: float) -> Row:
-    """Search by what each fix promises in turn: what one says of its own steps, the fault cannot keep."""
+    """Search with the expectations of each fix variant in turn, until a search succeeds.
+
+    Several variants are tried because expectations about one fix's own steps cannot be met without those
+    steps.
+    """
     differs = {fix.name: tuple(differing(to_data(fault.tree), to_data(fix.tree))) for fix in fixes}
     typed = [places for places in differs.values() if remedy(places) is Remedy.CONFIGURATION]
     others = [remedy(places) for places in differs.values()]
@@ -94,7 +99,7 @@ def row(name: str, fault: LoadedVariant, fixes: list[LoadedVariant], within_s: f
 
 
 def differing(fault: Any, fix: Any, place: Place = ()) -> Iterator[Place]:
-    """Yield the places where a fix is written otherwise."""
+    """Yield the key paths at which the fix variant differs from the fault variant."""
     if isinstance(fault, dict) and isinstance(fix, dict):
         for key in dict.fromkeys((*fault, *fix)):
             if key not in SAID_OF_IT:
@@ -113,16 +118,19 @@ def differing(fault: Any, fix: Any, place: Place = ()) -> Iterator[Place]:
 
 
 def remedy(places: tuple[Place, ...]) -> Remedy:
-    """What the changes at these places are."""
+    """Classify the changes at the given key paths."""
     found = [kind for place in places for key, kind in NOT_CONFIGURED.items() if key in place]
     return found[0] if found else Remedy.CONFIGURATION
 
 
 def promises(fault: LoadedVariant, fix: LoadedVariant) -> LoadedVariant:
-    """The fix with what any other keeps, too; if the fault keeps that already, with all that it expects."""
+    """Return the fix variant with only the expectations that any working fix would meet.
+
+    Return the variant unchanged if it has no such expectations, or if the fault variant already meets them.
+    """
     written = fix.tree.get("expect")
     assert isinstance(written, Sequence)
-    works = tuple(anywhere(fix, one) for one in written.items if is_promise(one))
+    works = tuple(anywhere(fix, expectation) for expectation in written.items if is_promise(expectation))
     kept = _expecting(fix, works)
     return fix if not works or _keeps(fault, kept) else kept
 
@@ -136,12 +144,12 @@ def _expecting(fix: LoadedVariant, expectations: tuple[Node, ...]) -> LoadedVari
 def _keeps(fault: LoadedVariant, expect: LoadedVariant) -> bool:
     try:
         return predict(build(changed(fault, (), expect))).outcome.status is Status.PASSED
-    except HarnessError:  # it speaks of what the fault does not have
+    except HarnessError:  # the expectations refer to something that the fault variant lacks
         return False
 
 
 def is_promise(expectation: Node) -> bool:
-    """Whether an expectation says that something works, and not how."""
+    """Return whether an expectation checks that something works, regardless of how it is achieved."""
     assert isinstance(expectation, Mapping)
     result = expectation.get("result")
     if expectation.get("deliver") is not None:
@@ -152,7 +160,11 @@ def is_promise(expectation: Node) -> bool:
 
 
 def anywhere(fix: LoadedVariant, expectation: Node) -> Node:
-    """What heals after a step of the fix: for others delivered, from when it has to be healed on."""
+    """Convert a ``heals`` expectation that refers to a step of the fix into a ``deliver`` expectation.
+
+    The new expectation starts at the recovery deadline, so it also applies to fixes without that step. Other
+    expectations are returned unchanged.
+    """
     data: Any = to_data(expectation)
     steps: Any = to_data(fix.tree.get("timeline") or Sequence(items=(), where=fix.tree.where))
     begins = next((step["at"] for step in steps if data.get("after") == step.get("name", "")), None)
@@ -163,25 +175,25 @@ def anywhere(fix: LoadedVariant, expectation: Node) -> Node:
 
 
 def summary(rows: list[Row]) -> Iterator[str]:
-    """Yield what all rows say together."""
-    typed = [one for one in rows if one.found.fixes or one.remedy is Remedy.CONFIGURATION]
-    others = Counter(one.remedy for one in rows if one not in typed)
-    times = [one.found.first_s for one in rows if one.found.first_s is not None]
+    """Yield the summary lines for all rows."""
+    configurable = [result for result in rows if result.found.fixes or result.remedy is Remedy.CONFIGURATION]
+    others = Counter(result.remedy for result in rows if result not in configurable)
+    times = [result.found.first_s for result in rows if result.found.first_s is not None]
     if times:
-        yield f"first set that heals: median {statistics.median(times):.2f} s, worst {max(times):.1f} s"
-    healed = sum(one.is_healed for one in typed)
-    rest = ", ".join(f"{count} {kind}" for kind, count in others.items())
-    yield f"{healed} of {len(typed)} faults healed by no more changes than their files' own fixes have"
+        yield f"time to first fix: median {statistics.median(times):.2f} s, worst {max(times):.1f} s"
+    fixed_count = sum(result.is_healed for result in configurable)
+    rest = ", ".join(f"{kind} ({count})" for kind, count in others.items())
+    yield f"{fixed_count} of {len(configurable)} faults fixed with no more changes than the scenario's fix"
     if rest:
-        yield f"{others.total()} others need {rest}"
+        yield f"{others.total()} other faults cannot be fixed by configuration and require: {rest}"
 
 
 def large(switches: int, nodes: int, traffic: str, expected: str, within_s: float) -> str:
-    """Search for a network of a size that has no querier, and say how long that took."""
+    """Search for a fix in a network of the given size without a querier, and return a timing summary."""
     leaves = ", ".join(f"sw{number + 1}" for number in range(switches))
     text = f"""\
-scenario: nobody asks
-source: made up
+scenario: no querier
+source: benchmark
 speed: 100
 duration: 600s
 network:
@@ -200,21 +212,21 @@ expect: [{{{expected}}}]
     first = "none" if found.first_s is None else f"{found.first_s:.1f} s"
     all_s = time.monotonic() - began_s
     size = f"{switches} switches, {nodes} nodes"
-    return f"{size}: first set that heals {first}, all {found.judged} in {all_s:.1f} s"
+    return f"{size}: time to first fix: {first}; evaluated {found.judged} candidates in {all_s:.1f} s"
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--only", default="", help="a part of the file's path")
-    parser.add_argument("--within", type=float, default=60.0, help="seconds for each")
+    parser.add_argument("--only", default="", help="run only files whose path contains this text")
+    parser.add_argument("--within", type=float, default=60.0, help="time limit per search, in seconds")
     arguments, _ = parser.parse_known_args()
     rows: list[Row] = []
     for file in files((FOLDER,)):
         if arguments.only not in str(file):
             continue
         variants = load(file).variants
-        fixes = [one for one in variants if one.role is VariantRole.FIX]
-        for fault in (one for one in variants if one.role is VariantRole.FAULT):
+        fixes = [variant for variant in variants if variant.role is VariantRole.FIX]
+        for fault in (variant for variant in variants if variant.role is VariantRole.FAULT):
             name = f"{file.parent.name}/{file.name.removesuffix('.scenario.yaml')}::{fault.name}"
             rows.append(row(name, fault, fixes, arguments.within))
             print(rows[-1], flush=True)

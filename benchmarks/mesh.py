@@ -1,11 +1,12 @@
-"""A full mesh of one multicast each, received and accounted, beside a plain epoll loop that accounts nothing.
+"""Compare the harness's traffic accounting with a plain epoll loop in a full multicast mesh.
 
 python benchmarks/mesh.py [--nodes 50,200] [--rounds 5]
 
-Both use the same lab: one kernel bridge without snooping, one namespace a node, every node a member of one
-group. "plain" is epoll with recv_into and a counter, the floor for Python. "harness" is the code that
-scenarios run: every datagram is sent, received, parsed, gathered by sequence and turned into records. The two
-alternate. Prints medians and their ratio.
+Both use the same lab: one kernel bridge without snooping, and one namespace per node. Every node joins the
+same group and sends one datagram per round. "plain" uses epoll, recv_into and a counter, and is the baseline
+for Python. "harness" is the code that scenarios use: it sends, receives and parses every datagram, groups the
+datagrams by sequence number, and produces records. The two methods alternate. The medians and their ratio are
+printed.
 """
 
 from __future__ import annotations
@@ -57,7 +58,7 @@ def plan_of(nodes: int) -> Plan:
 
 
 class Plain:
-    """epoll and recv_into, and a counter: what any Python program would pay."""
+    """The baseline: epoll, recv_into and a counter, which is the minimum for any Python program."""
 
     def __init__(self, plan: Plan, devices: Devices) -> None:
         self.epoll = select.epoll()
@@ -101,7 +102,7 @@ class Plain:
 
 
 class Harness:
-    """The traffic of the netns backend, from sendto to records."""
+    """The netns backend's traffic path, from sending datagrams to producing records."""
 
     def __init__(self, plan: Plan, devices: Devices, loop: Loop, clock: Clock) -> None:
         self.records: list[Record] = []
@@ -144,10 +145,12 @@ def measure(nodes: int, rounds: int) -> None:
             pair = (("plain", plain), ("harness", harness))
             for name, side in pair if turn % 2 else reversed(pair):
                 took, received = side.run()
-                if turn:  # the first round warms up
+                if turn:  # the first round is a warm-up
                     times[name].append(took)
                 if received != wanted:
-                    print(f"{nodes} nodes, {name}: {received} of {wanted} arrived", file=sys.stderr)
+                    print(
+                        f"{nodes} nodes, {name}: received {received} of {wanted} datagrams", file=sys.stderr
+                    )
         floor, ours = (statistics.median(times[name]) for name in ("plain", "harness"))
         print(
             f"{nodes:>6} {wanted:>10} {floor * 1000:>10.1f} {ours * 1000:>12.1f} {ours / floor:>7.2f} "
@@ -160,11 +163,11 @@ def measure(nodes: int, rounds: int) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--nodes", default="50,200", help="node counts")
+    parser.add_argument("--nodes", default="50,200", help="comma-separated node counts")
     parser.add_argument("--rounds", type=int, default=5)
     arguments, _ = parser.parse_known_args()
     isolate()
-    head = ("nodes", "deliveries", "plain ms", "harness ms", "ratio", "thousand a s")
+    head = ("nodes", "deliveries", "plain ms", "harness ms", "ratio", "thousands/s")
     print("{:>6} {:>10} {:>10} {:>12} {:>7} {:>14}".format(*head))
     for nodes in arguments.nodes.split(","):
         measure(int(nodes), arguments.rounds)

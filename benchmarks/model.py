@@ -1,20 +1,20 @@
-"""What a prediction costs as a network grows, and what the same machines cost under SimPy.
+"""Measure how prediction time and memory scale with network size, and compare the model with SimPy.
 
 python benchmarks/model.py
 python benchmarks/model.py --nodes 100 1000 --rounds 5
 python benchmarks/model.py --nodes 10000 100000 --rounds 1 --simpy-up-to 10000
 python benchmarks/model.py --simpy-up-to 0          without SimPy
 
-The network is topologies/tree.topology.yaml: nodes behind a tree of switches with 48 ports, three levels of
-them. Every node is a member of one group; a router at the core asks every 125 s for an hour (--hours), and
-each node answers each time. "us" is the time for a node and a round of questions, everything included.
+The network is topologies/tree.topology.yaml: nodes attached to a three-level tree of 48-port switches. Every
+node joins the same group. A router at the core sends a query every 125 s for one hour (--hours), and every
+node answers every query. "us" is the total run time in microseconds per node and query round.
 
-SimPy (pip install simpy) drives the same machines (protocols/) over the same plan, by the same short
-ways, one process for a device. It has less to do: no records, no datagrams. In the end the tables of all
-switches must hold as many entries.
+SimPy (pip install simpy) drives the same protocol state machines (net/protocols/) with the same plan and the
+same fast paths, using one SimPy process per device. It does less work, because it produces no records and
+sends no datagrams. At the end, the switch tables must contain the same number of entries in both simulations.
 
-Each measurement is a process of its own, in turns; medians are printed. Times are those of the processor, so
-that other work on the machine is not counted; memory is the largest resident set of the process.
+Each measurement runs in a separate process. The two simulators alternate, and medians are printed. Times are
+CPU times, so other load on the host is not counted. Memory is the peak resident set size of the process.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def largest_bytes() -> int:
 
 
 def measure_model(given: argparse.Namespace) -> dict[str, float]:
-    """Plan, build and run; the records go to a list, as `mcast predict` keeps them."""
+    """Plan, run and evaluate the scenario. Records are collected in a list, as in `mcast predict`."""
     began_s, empty_bytes = time.process_time(), largest_bytes()
     plan = planned(given.measure, given.profile, given.hours)
     planned_s = time.process_time()
@@ -86,8 +86,8 @@ def measure_model(given: argparse.Namespace) -> dict[str, float]:
 
 
 def measure_simpy(given: argparse.Namespace) -> dict[str, float]:
-    """The same machines, driven by SimPy's processes."""
-    from peers.simpy_model import SimpyWorld  # noqa: PLC0415  only where SimPy is wanted
+    """Run the same protocol state machines as SimPy processes."""
+    from peers.simpy_model import SimpyWorld  # noqa: PLC0415  SimPy is optional
 
     plan = planned(given.measure, given.profile, given.hours)
     began_s = time.process_time()
@@ -112,16 +112,21 @@ def in_a_child(kind: str, nodes: int, given: argparse.Namespace) -> dict[str, fl
 
 
 def medians(results: list[dict[str, float]]) -> dict[str, float]:
-    return {key: statistics.median(one[key] for one in results) for key in results[0]}
+    return {key: statistics.median(result[key] for result in results) for key in results[0]}
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--nodes", type=int, nargs="+", default=[100, 1000, 10_000, 100_000])
-    parser.add_argument("--rounds", type=int, default=3, help="measurements of each size (3)")
-    parser.add_argument("--hours", type=float, default=1.0, help="of querier life (1)")
-    parser.add_argument("--profile", default="class-a", help="of all switches (class-a)")
-    parser.add_argument("--simpy-up-to", type=int, default=10_000, help="nodes; 0 leaves SimPy out (10000)")
+    parser.add_argument("--rounds", type=int, default=3, help="measurements per size (default: 3)")
+    parser.add_argument("--hours", type=float, default=1.0, help="simulated time in hours (default: 1)")
+    parser.add_argument("--profile", default="class-a", help="profile for all switches (default: class-a)")
+    parser.add_argument(
+        "--simpy-up-to",
+        type=int,
+        default=10_000,
+        help="largest node count to run with SimPy; 0 disables SimPy (default: 10000)",
+    )
     parser.add_argument("--measure", type=int, help=argparse.SUPPRESS)
     parser.add_argument("--kind", choices=("model", "simpy"), default="model", help=argparse.SUPPRESS)
     given = parser.parse_args()
@@ -129,9 +134,9 @@ def main() -> None:
         measure = measure_model if given.kind == "model" else measure_simpy
         print(json.dumps(measure(given)))
         return
-    asked = given.hours * 3600 / QUERY_INTERVAL_S
-    print(f"{given.hours:g} h, {asked:.0f} rounds of questions, {given.profile}; medians of {given.rounds}")
-    print("   nodes    plan     run   judge      events     us      peak   a node    SimPy   ratio")
+    query_rounds = given.hours * 3600 / QUERY_INTERVAL_S
+    print(f"{given.hours:g} h, {query_rounds:.0f} query rounds, {given.profile}; medians of {given.rounds}")
+    print("   nodes    plan     run    eval      events     us      peak  KB/node    SimPy   ratio")
     for nodes in given.nodes:
         model: list[dict[str, float]] = []
         simpy: list[dict[str, float]] = []
@@ -142,13 +147,16 @@ def main() -> None:
         ours = medians(model)
         line = (
             f"{nodes:8,}{ours['plan_s']:7.2f}s{ours['run_s']:7.2f}s{ours['judge_s']:7.2f}s"
-            f"{ours['events']:12,.0f}{ours['run_s'] / nodes / asked * 1e6:7.1f}"
+            f"{ours['events']:12,.0f}{ours['run_s'] / nodes / query_rounds * 1e6:7.1f}"
             f"{ours['peak_bytes'] / 2**20:7,.0f} MB{ours['node_bytes'] / 1024:6.1f} KB"
         )
         if simpy:
             theirs = medians(simpy)
             if theirs["members"] != ours["members"]:
-                sys.exit(f"{nodes} nodes: the tables differ: {ours['members']:.0f}, {theirs['members']:.0f}")
+                sys.exit(
+                    f"{nodes} nodes: the switch tables differ: {ours['members']:.0f} entries in the model, "
+                    f"{theirs['members']:.0f} with SimPy"
+                )
             line += f"{theirs['run_s']:8.2f}s{theirs['run_s'] / ours['run_s']:7.2f}"
         print(line, flush=True)
 

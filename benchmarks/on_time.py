@@ -1,10 +1,11 @@
-"""How late a process wakes up that waits for a moment, while every core has other work.
+"""Measure how late a sleeping process wakes up while every core is busy.
 
 python benchmarks/on_time.py [--rounds 3] [--seconds 3]
 
-An endless loop for each core runs beside it. "plain" is a process as any other, "nice" one with the least
-nice value, "lab" one that goes first as a lab does while its scenario runs. Each wakes up every 2 ms. Prints
-the median, the 99th percentile and the worst of all rounds, which take turns; needs the right to go first.
+The benchmark starts one busy loop per core, and then wakes up every 2 ms at each of three priorities. "plain"
+is the default priority, "nice" is the lowest nice value, and "lab" is the priority that a lab uses while its
+scenario runs. The priorities alternate in each round. The median, 99th percentile and maximum latency over
+all rounds are printed. Requires the privilege to raise scheduling priority.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ EVERY_S = 0.002
 
 
 def lateness_s(seconds: float) -> list[float]:
-    """How late each of many moments was reached."""
+    """Wake up periodically for ``seconds`` and return the latency of each wake-up."""
     found = []
     due_s = time.monotonic()
     for _ in range(round(seconds / EVERY_S)):
@@ -34,7 +35,7 @@ def lateness_s(seconds: float) -> list[float]:
 
 
 def measure(how: str, seconds: float) -> list[float]:
-    """Lateness of a process of its own kind, in this one."""
+    """Measure this process's wake-up latencies at the priority named by ``how``."""
     before = os.getpriority(os.PRIO_PROCESS, 0)
     if how == "nice":
         os.setpriority(os.PRIO_PROCESS, 0, -20)
@@ -51,7 +52,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=3.0)
     given = parser.parse_args()
     if not may_go_first():
-        sys.exit("only who may set priorities (root) can compare them")
+        sys.exit("not permitted to raise the scheduling priority; run this benchmark as root")
     found: dict[str, list[float]] = {"plain": [], "nice": [], "lab": []}
     loops = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(os.cpu_count() or 1)]
     try:

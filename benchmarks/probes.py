@@ -1,17 +1,18 @@
-"""omping between all nodes in one process, beside a process for each node; and asmping beside Debian's own.
+"""Compare running the omping and asmping probes in a single process with running one process per node.
 
 python benchmarks/probes.py [--nodes 50,200] [--clients 50,200] [--seconds 5]
 
-All run in one lab: a kernel bridge without snooping, a namespace a node.
+All probes run in the same kind of lab: a kernel bridge without snooping, and one namespace per node.
 
-First a full mesh of omping: every node asks every other one, and every answer to the group comes to every
-node, where the kernel throws away what is for others. "one process" drives all nodes on one loop, as labs do;
-"a process each" forks one for every node, as it is on real hosts (the same code, or the omping that is
-installed). The period between two queries is chosen so that both keep up. Datagrams are those sent and those
-that came to sockets.
+The first test is a full omping mesh. Every node queries every other node. Each multicast reply reaches all
+nodes, and the kernel discards the replies that are meant for other nodes. "one process" drives all nodes from
+one event loop, as labs do. "process per node" forks a process for each node, as on real hosts. The installed
+omping is also measured, if there is one. The query interval is chosen so that both methods can keep up. The
+datagram count includes datagrams sent and datagrams delivered to sockets.
 
-Then so many asmping, each a node of its own, ask one ssmpingd; Debian's programs, a process each, beside the
-harness's in one process. CPU is user and system time of all processes, the kernel's work for datagrams in it.
+In the second test, many asmping clients, each on a separate node, query one ssmpingd. Debian's programs run
+as separate processes, and the harness's implementations share one process. CPU time is the user and system
+time of all processes, including the kernel's datagram processing.
 """
 
 from __future__ import annotations
@@ -44,9 +45,9 @@ from multicast_harness.net.sockets.packet import grow_buffer
 
 GROUP = IPv4Address("239.192.55.50")
 DELIVERIES_A_SECOND = 60_000
-"""What two shared cores hand to sockets beside everything else."""
+"""The delivery rate that two shared cores can sustain alongside their other work."""
 BEFORE = 3.0
-"""Seconds for greetings, before counting begins."""
+"""Seconds allowed for the initial handshakes, in addition to the measurement time."""
 LIMIT_S = 600.0
 
 
@@ -84,7 +85,7 @@ def fabric(nodes: int) -> Iterator[Fabric]:
     switch = SwitchSpec(name="sw1", mac="02:00:00:02:00:01", options={"mcast_snooping": 0})
     with Fabric(switches=[switch], hosts=specs) as built:
         for spec in specs:
-            built.set_neighbours(spec.name, [(one.address, one.mac) for one in specs if one is not spec])
+            built.set_neighbours(spec.name, [(peer.address, peer.mac) for peer in specs if peer is not spec])
         yield built
 
 
@@ -114,7 +115,7 @@ def ompings(nodes: int, period_s: float, seconds: float) -> list[Omping]:
 
 
 def drive(net: Fabric, programs: dict[str, Program], count: Count) -> None:
-    """Run programs on one loop to their end."""
+    """Run the programs on one event loop until all clients have finished."""
     loop = Loop()
     with ExitStack() as stack:
         stack.callback(loop.close)
@@ -133,7 +134,9 @@ def drive(net: Fabric, programs: dict[str, Program], count: Count) -> None:
         for driver in drivers:
             driver.start()
         loop.wait_for(
-            lambda: all(driver.ended is not None for driver in waiting), LIMIT_S, lambda: "the programs' end"
+            lambda: all(driver.ended is not None for driver in waiting),
+            LIMIT_S,
+            lambda: "the programs to finish",
         )
 
 
@@ -170,7 +173,7 @@ def installed_omping(net: Fabric, nodes: int, period_s: float, seconds: float) -
     for number in range(1, nodes + 1):
         with inside(net.host_fd(f"n{number}")):
             command = ["omping", "-q", "-F", "-i", f"{period_s}", "-T", f"{seconds:g}", "-w", "0"]
-            # The list must not begin with the program's own address alone: it finds itself among all.
+            # Pass the addresses of all nodes; omping finds its own address in the list.
             running.append(
                 subprocess.Popen([*command, "-m", str(GROUP), *everyone], stdout=subprocess.PIPE, text=True)
             )
@@ -185,21 +188,21 @@ def installed_omping(net: Fabric, nodes: int, period_s: float, seconds: float) -
     return cpu_s(resource.RUSAGE_CHILDREN) - before_s, count
 
 
-def row(what: str, nodes: int, took_s: float, used_s: float, count: Count, heard: int) -> None:
-    sent = count.asked * 3  # the query, and an answer by unicast and to the group
+def row(label: str, nodes: int, took_s: float, used_s: float, count: Count, heard: int) -> None:
+    sent = count.asked * 3  # one query, one unicast reply and one multicast reply
     moved = sent + heard
     print(
-        f"{what:<26} {nodes:>6} {count.asked:>9} {count.answered:>9} {moved:>11} {took_s:>7.1f} "
+        f"{label:<26} {nodes:>6} {count.asked:>9} {count.answered:>9} {moved:>11} {took_s:>7.1f} "
         f"{used_s:>7.1f} {moved / took_s / 1000:>12.0f} {used_s / moved * 1e6:>8.2f}"
     )
 
 
 def measured(
-    what: str, nodes: int, run: Callable[[], tuple[float, Count]], heard: Callable[[Count], int]
+    label: str, nodes: int, run: Callable[[], tuple[float, Count]], heard: Callable[[Count], int]
 ) -> None:
     began_s = time.monotonic()
     used_s, count = run()
-    row(what, nodes, time.monotonic() - began_s, used_s, count, heard(count))
+    row(label, nodes, time.monotonic() - began_s, used_s, count, heard(count))
 
 
 def mesh(nodes: int, seconds: float) -> None:
@@ -207,7 +210,7 @@ def mesh(nodes: int, seconds: float) -> None:
     lasts_s = BEFORE + max(seconds, 1.5 * period_s)
 
     def heard(count: Count) -> int:
-        # Every query, every answer by unicast, and each answer to the group at all nodes but its sender.
+        # Each query and unicast reply is received once, and each multicast reply by all other nodes.
         return count.asked * (2 + nodes - 1)
 
     def named(programs: list[Omping]) -> dict[str, Program]:
@@ -222,14 +225,14 @@ def mesh(nodes: int, seconds: float) -> None:
             heard,
         )
         measured(
-            "a process each",
+            "process per node",
             nodes,
             lambda: a_process_each(net, named(ompings(nodes, period_s, lasts_s))),
             heard,
         )
         if shutil.which("omping"):
             measured(
-                "omping as installed",
+                "installed omping",
                 nodes,
                 lambda: installed_omping(net, nodes, period_s, lasts_s),
                 heard,
@@ -275,17 +278,17 @@ def star(clients: int, seconds: float) -> None:
     with fabric(clients + 1) as net:
         measured("asmping, one process", clients, lambda: in_one_process(net, ours()), heard)
         if shutil.which("asmping"):
-            measured("asmping of Debian", clients, lambda: debian(net), heard)
+            measured("Debian asmping", clients, lambda: debian(net), heard)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--nodes", default="50,200", help="sizes of the mesh")
-    parser.add_argument("--clients", default="50,200", help="how many asmping at once")
-    parser.add_argument("--seconds", type=float, default=5.0, help="how long each runs at least")
+    parser.add_argument("--nodes", default="50,200", help="comma-separated mesh sizes")
+    parser.add_argument("--clients", default="50,200", help="comma-separated numbers of asmping clients")
+    parser.add_argument("--seconds", type=float, default=5.0, help="minimum duration of each measurement")
     arguments, _ = parser.parse_known_args()
     isolate()
-    head = ("", "nodes", "queries", "answers", "datagrams", "s", "CPU s", "thousand a s", "us CPU")
+    head = ("", "nodes", "queries", "answers", "datagrams", "s", "CPU s", "thousands/s", "us CPU")
     print("{:<26} {:>6} {:>9} {:>9} {:>11} {:>7} {:>7} {:>12} {:>8}".format(*head))
     sys.stdout.flush()
     for nodes in arguments.nodes.split(","):

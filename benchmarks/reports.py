@@ -1,11 +1,13 @@
-"""How long reports take: writing one of a run of ten minutes, and opening one of thousands of results.
+"""Time writing the HTML report for a ten-minute run, and opening a report with thousands of results.
 
 python benchmarks/reports.py [--results 5000] [--failed 500] [--rounds 5] [--keep FOLDER]
 
-The run is that of a scenario of 600 s by the model; writing its report is measured in this process, and as
-the command, with Python's start. The results are those of shipped scenarios, which repeat under other names;
-those that failed were judged by the expectations of another variant. Opening is measured in headless
-Chromium: from asking for the file until it is drawn, and until the details of a failure stand there.
+The run is a prediction of a 600 s scenario. The time to write its report is measured twice: in this process,
+and as a command, which includes Python start-up.
+
+The large report repeats the results of bundled scenarios under different names. Its failures are produced by
+evaluating a variant against the expectations of another variant. Headless Chromium measures the time from
+requesting the file until the page is rendered, and the time to display the details of a failure.
 """
 
 from __future__ import annotations
@@ -41,7 +43,7 @@ LIMIT_S = 60
 
 
 def median(measure: Callable[[], object], rounds: int) -> float:
-    """The median time of so many calls, after one that is not counted."""
+    """Return the median duration of ``rounds`` calls, after one warm-up call."""
     measure()
     taken = []
     for _ in range(rounds):
@@ -56,25 +58,27 @@ def judged(plan: Plan) -> Result:
 
 
 def kinds() -> tuple[list[Result], list[Result]]:
-    """Real results of real scenarios: those that passed, and those that did not."""
+    """Predict bundled scenarios and return two lists: the results that passed, and all others."""
     found = []
     for file in sorted(MANY.glob("*.scenario.yaml")):
         plans = build_all(file)
         found += [judged(plan) for plan in plans]
         for plan, other in pairwise(plans):
             found.append(judged(replace(plan, expectations=other.expectations)))
-    return [one for one in found if one.state == "passed"], [one for one in found if one.state != "passed"]
+    return [result for result in found if result.state == "passed"], [
+        result for result in found if result.state != "passed"
+    ]
 
 
 def many(count: int, failed: int) -> Iterator[Result]:
-    passed, wrong = kinds()
-    mixed = (*islice(cycle(wrong), failed), *islice(cycle(passed), count - failed))
-    for number, one in enumerate(mixed):
-        yield replace(one, name=f"{one.name}-{number}")
+    passed, failures = kinds()
+    mixed = (*islice(cycle(failures), failed), *islice(cycle(passed), count - failed))
+    for number, result in enumerate(mixed):
+        yield replace(result, name=f"{result.name}-{number}")
 
 
 def browser() -> webdriver.Chrome:
-    """The installed Chromium; with both paths selenium looks for nothing on the network."""
+    """Start the installed Chromium. Both paths are given so that Selenium does not access the network."""
     options = webdriver.ChromeOptions()
     options.binary_location = installed("chromium", "google-chrome")
     options.add_argument("--headless=new")
@@ -93,7 +97,7 @@ def main() -> None:
     parser.add_argument("--results", type=int, default=5000)
     parser.add_argument("--failed", type=int, default=500)
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--keep", type=Path, help="leave the pages in this folder")
+    parser.add_argument("--keep", type=Path, help="keep the generated reports in this folder")
     given = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="mcast-reports-") as scratch:
         folder = given.keep or Path(scratch)
@@ -103,7 +107,7 @@ def main() -> None:
             check=False,
             stdout=subprocess.DEVNULL,
         )
-        run = min((one for one in Path(scratch, "runs").iterdir()), key=lambda one: one.name)
+        run = min((path for path in Path(scratch, "runs").iterdir()), key=lambda path: path.name)
 
         def write() -> None:
             found = load(run)
@@ -111,10 +115,10 @@ def main() -> None:
             (folder / "one.html").write_text(page, encoding="utf-8")
 
         command = [*mcast, "report", str(run), "-o", f"{scratch}/again.html"]
-        print(f"a run of {load(run).outcome.plan.duration_s:.0f} s: {run.name}")
+        print(f"report for a run of {load(run).outcome.plan.duration_s:.0f} s: {run.name}")
         print(f"  written in {median(write, given.rounds):.3f} s")
         asked_s = median(lambda: subprocess.run(command, check=True, stdout=subprocess.DEVNULL), given.rounds)
-        print(f"  by mcast report in {asked_s:.3f} s; {(folder / 'one.html').stat().st_size / 1e3:.0f} kB")
+        print(f"  mcast report took {asked_s:.3f} s; {(folder / 'one.html').stat().st_size / 1e3:.0f} kB")
         results = tuple(many(given.results, given.failed))
         began_s = time.perf_counter()
         page = grid_of(results, title=f"{len(results)} runs")
@@ -132,7 +136,7 @@ def main() -> None:
 
 
 def opened(driver: webdriver.Chrome, file: Path) -> None:
-    """Load the page, and wait until it was drawn: the second frame after its load."""
+    """Load the page and wait until it is rendered, which is the second animation frame after loading."""
     driver.get(file.resolve().as_uri())
     driver.execute_async_script("requestAnimationFrame(() => requestAnimationFrame(arguments[0]))")
 

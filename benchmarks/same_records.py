@@ -1,10 +1,11 @@
-"""Whether runs in virtual time record the same, byte for byte, whatever else this machine does.
+"""Check that virtual-time runs produce byte-identical records, regardless of the load on this host.
 
 python benchmarks/same_records.py [--rounds 10] [--loops 2] [--kernel 6.1] [FILE[::VARIANT] | FOLDER ...]
 
-Runs every variant so many times, in an order that chance decides, while ``--loops`` endless loops take the
-processors. Without a file: ten scenarios of different kinds. Prints a digest of each ``run.jsonl`` with the
-number of runs that had it, and the first records that differ. Exit code 1: some runs differ.
+Each variant runs ``--rounds`` times, in shuffled order, while ``--loops`` busy loops compete for the CPUs.
+Without file arguments, ten scenarios of different kinds are used. The output lists the digest of each
+distinct ``run.jsonl``, the number of runs that produced it, and the first records that differ. The exit code
+is 1 if any runs differ.
 """
 
 from __future__ import annotations
@@ -43,13 +44,13 @@ FILES = (
 
 
 def loop() -> None:
-    """Take a processor for ever."""
+    """Keep one CPU busy until the process is terminated."""
     while True:
         pass
 
 
 def first_difference(one: bytes, other: bytes) -> str:
-    """The first lines that two files do not share."""
+    """Return the first pair of lines that differ between two files."""
     pairs = zip_longest(one.splitlines(), other.splitlines(), fillvalue=b"(nothing)")
     lines = next((pair for pair in pairs if pair[0] != pair[1]), (b"", b""))
     return "".join(f"\n    {line.decode()}" for line in lines)
@@ -61,21 +62,21 @@ def main() -> None:
     parser.add_argument("files", nargs="*", default=shipped, metavar="FILE[::VARIANT]")
     parser.add_argument("--rounds", type=int, default=10)
     parser.add_argument("--loops", type=int, default=os.cpu_count() or 1)
-    parser.add_argument("--kernel", help="a version; left out, the newest")
+    parser.add_argument("--kernel", help="kernel version (default: the newest)")
     given = parser.parse_args()
     backend = f"virtual:{given.kernel}" if given.kernel else "virtual"
     plans = {}
     for file in given.files:
         name, _, variant = file.partition("::")
         found = [
-            one for path in files([Path(name)]) for one in build_all(path) if variant in ("", one.variant)
+            plan for path in files([Path(name)]) for plan in build_all(path) if variant in ("", plan.variant)
         ]
         plans |= {plan.name: plan for plan in (found if Path(name).is_dir() else found[:1])}
     keys = [(name, number) for name in plans for number in range(given.rounds)]
     random.Random(1).shuffle(keys)
     loops = [multiprocessing.Process(target=loop, daemon=True) for _ in range(given.loops)]
-    for one in loops:
-        one.start()
+    for process in loops:
+        process.start()
     seen: dict[str, Counter[bytes]] = {name: Counter() for name in plans}
     began_s = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="mcast-same-") as made, Pool() as pool:
@@ -89,16 +90,17 @@ def main() -> None:
             seen[name][(outcome.folder / RECORDS).read_bytes()] += 1
             print(f"{done} of {len(keys)}", end="\r", file=sys.stderr, flush=True)
     for name, found in seen.items():
-        told = (
+        digests = (
             f"{hashlib.sha256(text).hexdigest()[:16]} ({runs} runs)" for text, runs in found.most_common()
         )
-        print(f"{name:50} " + ", ".join(told))
+        print(f"{name:50} " + ", ".join(digests))
         first, *others = found
         for other in others[:1]:
             print(first_difference(first, other))
     differ = sum(len(found) > 1 for found in seen.values())
     print(
-        f"{len(keys)} runs of {len(plans)} scenarios in {time.monotonic() - began_s:.0f} s: {differ} differ"
+        f"{len(keys)} runs of {len(plans)} scenarios in {time.monotonic() - began_s:.0f} s; "
+        f"scenarios with differing records: {differ}"
     )
     sys.exit(bool(differ))
 

@@ -1,10 +1,10 @@
-"""Every shipped scenario on several backends, with their verdicts and times side by side.
+"""Run every bundled scenario on several backends, and compare their verdicts and run times.
 
 python benchmarks/same_verdicts.py [--on netns,virtual,model] [--jobs 2] [scenarios/querier-missing ...]
 
-Without --on, on all that this machine has. A line shows for each backend how many expectations hold, and how
-long the run took. Whatever differs from the first backend follows below its line. The last lines are the
-summary. Exit code 1: some verdicts differ.
+Without --on, all backends available on this host are used. Each row shows, for each backend, how many
+expectations passed and how long the run took. Differences from the first backend are listed below the row,
+and a summary follows at the end. The exit code is 1 if any verdicts differ.
 """
 
 from __future__ import annotations
@@ -31,41 +31,41 @@ from multicast_harness.scenario.loader import files
 
 SCENARIOS = Path(__file__).parents[1] / "scenarios"
 BUILDERS = ("netns", "mininet")
-"""Backends that build a network in this machine's time."""
+"""Backends that build a network and run it in real time."""
 
 
 def there_are() -> Iterator[str]:
-    """The backends that this machine has, those with labs first."""
+    """Yield the backends that are available on this host, with the lab backends first."""
     for name in sorted(names(), key=lambda name: (name == MODEL, name != DEFAULT, name)):
         try:
             create(name).check_host()
         except HostError as error:
-            print(f"without {name}: {error}", file=sys.stderr)
+            print(f"skipping {name}: {error}", file=sys.stderr)
         else:
             yield name
 
 
 def held(outcome: Outcome) -> str:
-    """How many expectations hold, or why nothing was judged."""
+    """Format the number of expectations that passed, or the reason why none was evaluated."""
     if outcome.error is not None:
-        return "refused" if outcome.folder is None else "broken"
-    passed = sum(one.status is Status.PASSED for one in outcome.verdicts)
+        return "rejected" if outcome.folder is None else "error"
+    passed = sum(verdict.status is Status.PASSED for verdict in outcome.verdicts)
     return f"{passed} of {len(outcome.verdicts)}"
 
 
 def built_in_s(outcome: Outcome) -> float | None:
-    """How long the network took, with its ports forwarding and everything on it."""
+    """Return the time taken to build the complete network, or None if the backend did not build one."""
     if outcome.backend not in BUILDERS or outcome.folder is None:
         return None
-    phases = (one for one in read(outcome.folder) if isinstance(one, Phase))
-    return next((one.real_s for one in phases if one.name == "settle"), None)
+    phases = (record for record in read(outcome.folder) if isinstance(record, Phase))
+    return next((phase.real_s for phase in phases if phase.name == "settle"), None)
 
 
 def differences(first: Outcome, others: Sequence[Outcome]) -> Iterator[str]:
-    """What only one of the backends says, beside the first of them."""
-    for one in (first, *others):
-        if one.error is not None:
-            yield f"{one.backend}: {one.error}"
+    """Yield each backend's errors, and the verdicts that differ from the first backend's verdicts."""
+    for outcome in (first, *others):
+        if outcome.error is not None:
+            yield f"{outcome.backend}: {outcome.error}"
     if first.error is not None:
         return
     for other in others:
@@ -78,8 +78,8 @@ def differences(first: Outcome, others: Sequence[Outcome]) -> Iterator[str]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("paths", nargs="*", type=Path, default=[SCENARIOS])
-    parser.add_argument("--on", metavar="BACKEND,...", help=f"of {', '.join(names())}")
-    parser.add_argument("--jobs", type=int, help="how many labs run side by side")
+    parser.add_argument("--on", metavar="BACKEND,...", help=f"backends to compare: {', '.join(names())}")
+    parser.add_argument("--jobs", type=int, help="number of labs to run in parallel")
     arguments, _ = parser.parse_known_args()
     on = tuple(arguments.on.split(",") if arguments.on else there_are())
     plans = [plan for path in files(arguments.paths) for plan in build_all(path)]
@@ -94,19 +94,19 @@ def main() -> int:
                 runs.submit(f"{number} {name}", RunRequest(plan=plan, backend=name, parent=folder))
         for number, plan in enumerate(plans):
             outcomes = tuple(runs.wait(f"{number} {name}") for name in on)
-            for one in outcomes:
-                took[one.backend].append(one.real_s)
-                if (building_s := built_in_s(one)) is not None:
-                    built[one.backend].append(building_s)
-            shown = "".join(f"{held(one):>9}{one.real_s:7.2f} s" for one in outcomes)
+            for outcome in outcomes:
+                took[outcome.backend].append(outcome.real_s)
+                if (building_s := built_in_s(outcome)) is not None:
+                    built[outcome.backend].append(building_s)
+            shown = "".join(f"{held(outcome):>9}{outcome.real_s:7.2f} s" for outcome in outcomes)
             found = list(differences(outcomes[0], outcomes[1:]))
             different += bool(found)
             print("\n  ".join((f"{plan.name:<60}{shown}", *found)), flush=True)
             shutil.rmtree(Path(made, str(number)), ignore_errors=True)
     print(f"{len(plans) - different} of {len(plans)} variants have the same verdicts on {', '.join(on)}")
     for name in on:
-        building = f"; {statistics.median(built[name]):.3f} s to build one" if built.get(name) else ""
-        print(f"{name}: {statistics.median(took[name]):.2f} s a run{building} (medians)")
+        building = f"; {statistics.median(built[name]):.3f} s to build a lab" if built.get(name) else ""
+        print(f"{name}: {statistics.median(took[name]):.2f} s per run{building} (medians)")
     return int(different > 0)
 
 

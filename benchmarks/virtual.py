@@ -1,11 +1,14 @@
-"""How long scenarios take in virtual time, beside labs in this machine's time and the model.
+"""Compare scenario run times in virtual time, in real-time labs and in the model.
 
 python benchmarks/virtual.py [--rounds 5] [--kernel 6.1] [--all] [FILE::VARIANT]
 
-Without a file: the README's first scenario, and the same with a querier and 64 nodes for ten minutes. "first"
-is a command of its own, which starts the kernel; "next" are further runs of one command, in the same kernel.
-Both have one core. --all times all of scenarios/ on all cores instead. `mcast kernel build` must have made
-the kernel. The backends take turns; medians are printed, and the first one's as a multiple of the second's.
+Without a file argument, the benchmark runs the first scenario in the README, and a ten-minute version of it
+with a querier and 64 nodes. "first" is a separate command, which includes booting the kernel. "next" is a
+subsequent run in the same command, which reuses the kernel. Both are limited to one core. With --all, the
+benchmark instead times all of scenarios/ on all cores.
+
+The backends alternate. Medians are printed, together with the ratio of the virtual backend's time to the
+netns backend's time. Build the kernel with `mcast kernel build` first.
 """
 
 from __future__ import annotations
@@ -29,7 +32,7 @@ ROOT = Path(__file__).resolve().parents[1]
 
 
 def first(backend: str, file: str, folder: Path) -> float:
-    """How long a command takes."""
+    """Return the duration of one ``mcast run`` command."""
     command = [sys.executable, "-m", "multicast_harness", "run", "--backend", backend, file]
     began_s = time.perf_counter()
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
@@ -39,7 +42,7 @@ def first(backend: str, file: str, folder: Path) -> float:
 
 
 def following(backend: str, plan: Plan, folder: Path, rounds: int) -> list[float]:
-    """How long the runs of one process take after its first one."""
+    """Return the durations of repeated runs in one process, excluding the first run."""
     found: list[float] = []
     with Pool(jobs=1) as pool:
         for number in range(rounds + 1):
@@ -55,7 +58,7 @@ def following(backend: str, plan: Plan, folder: Path, rounds: int) -> list[float
 
 
 def of_the_readme(folder: Path) -> tuple[str, str]:
-    """Write the README's scenario and a large one like it; return their variants."""
+    """Write the README's scenario and a larger version of it, and return a FILE::VARIANT for each."""
     text = (ROOT / "README.md").read_text(encoding="utf-8").partition("```yaml\n")[2].partition("```")[0]
     small, large = folder / "readme.scenario.yaml", folder / "large.scenario.yaml"
     small.write_text(text, encoding="utf-8")
@@ -65,16 +68,18 @@ def of_the_readme(folder: Path) -> tuple[str, str]:
     return f"{small}::as-shipped", f"{large}::querier-on"
 
 
-def show(what: str, times: Iterable[Sequence[float]]) -> None:
-    medians = [statistics.median(one) for one in times]
-    print(f"{what:30}" + "".join(f"{one:8.2f} s" for one in medians) + f"{medians[0] / medians[1]:8.2f}")
+def show(label: str, times: Iterable[Sequence[float]]) -> None:
+    medians = [statistics.median(samples) for samples in times]
+    print(
+        f"{label:30}" + "".join(f"{median:8.2f} s" for median in medians) + f"{medians[0] / medians[1]:8.2f}"
+    )
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("file", nargs="?")
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--kernel", help="a version; left out, the newest")
+    parser.add_argument("--kernel", help="kernel version (default: the newest)")
     parser.add_argument("--all", action="store_true")
     given = parser.parse_args()
     backends = (f"virtual:{given.kernel}" if given.kernel else "virtual", "netns", "model")
@@ -82,9 +87,9 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="mcast-virtual-times-") as made:
         folder = Path(made)
 
-        def commands(what: str, file: str) -> None:
+        def commands(label: str, file: str) -> None:
             rounds = [[first(backend, file, folder) for backend in backends] for _ in range(given.rounds)]
-            show(what, zip(*rounds, strict=True))
+            show(label, zip(*rounds, strict=True))
 
         if given.all:
             commands("scenarios/", str(ROOT / "scenarios"))
@@ -94,11 +99,15 @@ def main() -> None:
             [str(Path(given.file).absolute())] if given.file else of_the_readme(folder)
         ):
             name, _, variant = file.partition("::")
-            plan = next(one for one in build_all(Path(name)) if variant in ("", one.variant))
-            what = f"{len(plan.hosts)} hosts, {plan.duration_s:g} s"
-            commands(f"{what}, first", file)
+            plan = next(
+                candidate for candidate in build_all(Path(name)) if variant in ("", candidate.variant)
+            )
+            label = f"{len(plan.hosts)} hosts, {plan.duration_s:g} s"
+            commands(f"{label}, first", file)
             if number == 0:
-                show(f"{what}, next", (following(one, plan, folder, given.rounds) for one in backends))
+                show(
+                    f"{label}, next", (following(backend, plan, folder, given.rounds) for backend in backends)
+                )
 
 
 if __name__ == "__main__":

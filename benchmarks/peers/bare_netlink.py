@@ -1,6 +1,7 @@
-"""The least that a network costs: its devices by netlink from one process and one thread, and nothing else.
+"""The baseline cost of a network: a single thread creates the devices over netlink and does nothing else.
 
-All bridges are in one namespace. Nobody checks a name, keeps a table or can ask for a port afterwards.
+All bridges share one namespace. Names are not validated, no tables are maintained, and ports cannot be looked
+up afterwards.
 """
 
 from __future__ import annotations
@@ -14,12 +15,12 @@ from multicast_harness.engine.netns.linux.namespaces import creating_namespaces,
 from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
 
 _FIRST_BRIDGE, _UPLINKS, _DOWNLINKS, _PORTS = 2, 4000, 5000, 10_000
-"""Interface numbers."""
+"""The first interface index for each kind of device."""
 _HOST = VethEnd(index=2, name="eth0", mac="02:00:00:00:00:01", mtu=1500)
 
 
 class BareNetwork:
-    """``switches`` bridges with ``hosts`` each; more than one hang on a core bridge."""
+    """A network of ``switches`` bridges with ``hosts`` hosts each. Multiple bridges share a core bridge."""
 
     def __init__(self, switches: int, hosts: int) -> None:
         self._hosts = [_FIRST_BRIDGE + switch for switch in range(switches) for _ in range(hosts)]
@@ -31,7 +32,7 @@ class BareNetwork:
         self._namespaces: list[int] = []
 
     def build(self) -> None:
-        """Make everything. The ports forward a moment later."""
+        """Create all devices. The ports start forwarding shortly after this method returns."""
         self._netlink.request(
             [
                 messages.new_bridge(bridge, f"br{bridge}", _mac(1, bridge), 1500, {"mcast_snooping": 0})
@@ -75,7 +76,7 @@ class BareNetwork:
             self._netlink.request(messages.bridge_options(bridge, {"mcast_snooping": int(on)}))
 
     def close(self) -> None:
-        """Let the kernel remove what the namespaces hold."""
+        """Release the namespaces so that the kernel removes their devices."""
         self._snoop(on=False)
         self._netlink.close()
         for namespace in self._namespaces:

@@ -1,9 +1,9 @@
-"""The machines of the harness's protocols under SimPy, for benchmarks/model.py: one process for each device.
+"""Run the protocol state machines under SimPy, with one process per device (see benchmarks/model.py).
 
-A device waits for an event that whoever sends to it, or its timer, lets happen; then it takes everything in
-its inbox and what has fallen due, which is leaner than a Store and a condition of frame or timeout for each.
-What is heard again takes the machines' short ways, as in the model. It keeps no records and sends no
-datagrams.
+Each device waits for a single event, which a sender or the device's timer triggers. The device then handles
+all expired timers and queued frames. This is cheaper than using a Store and a frame-or-timeout condition for
+each frame. Repeated messages use the state machines' fast paths, as they do in the model. This simulation
+produces no records and sends no datagrams.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from multicast_harness.plan.types.model import Cast, Plan, PlanHost, PlanSwitch
 
 
 class Device:
-    """A process with an inbox, cables and an alarm."""
+    """A SimPy process with a receive queue, links and a timer."""
 
     def __init__(self, env: simpy.Environment) -> None:
         self.env = env
@@ -150,7 +150,7 @@ class Switch(Device):
 
 
 class SimpyWorld:
-    """A plan of IGMP without impairments, steps and emulated hosts."""
+    """A SimPy simulation of an IGMP plan, without impairments, timeline steps or emulated hosts."""
 
     def __init__(self, plan: Plan) -> None:
         self.env = env = simpy.Environment()
