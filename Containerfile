@@ -1,4 +1,4 @@
-# mcast with all programs that scenarios use. docs/ci.md says how to build it, and with which rights it runs.
+# An image with mcast and all programs that scenarios use. See docs/ci.md for build steps and required privileges.
 FROM debian:bookworm-slim
 COPY . /source
 RUN /source/.ci/packages python3 \

@@ -1,6 +1,6 @@
-# The two commands of the README are `make scenarios` and `make test`. On a fresh Debian 12 the first run makes
+# The main targets are `make scenarios` and `make test`. On a fresh Debian 12 system, the first run creates
 # .venv and, as root, lists and installs missing packages.
-# Options go into ARGS: make scenarios ARGS="-k querier -x".
+# Pass options in ARGS: make scenarios ARGS="-k querier -x".
 
 PYTHON ?= python3
 VENV ?= .venv
@@ -17,7 +17,7 @@ help: ## List the available targets
 scenarios: $(STAMP) ## Run every scenario in real network namespaces and compare the results with the model
 	@$(BIN)/pytest scenarios/ --harness-compare=model $(ARGS)
 
-test: export PYTHONDONTWRITEBYTECODE = # else each of hundreds of processes compiles what has changed
+test: export PYTHONDONTWRITEBYTECODE = # otherwise hundreds of processes each recompile the changed modules
 test: $(STAMP) ## Run the harness's own tests in parallel
 	@$(BIN)/pytest --numprocesses auto --dist loadgroup --no-loadscope-reorder $(ARGS)
 

@@ -1,12 +1,12 @@
-# A Debian machine in which scenarios run, in a clone:
+# A Debian virtual machine for running scenarios. In a clone of the repository, run:
 #
 #     vagrant up && vagrant ssh -c 'cd /vagrant && make scenarios'
 #
-# Vagrant's public registry closes on 31 December 2026. From then on say where a Debian or Ubuntu box is:
+# Vagrant's public registry closes on 31 December 2026. After that date, specify the URL of a Debian or Ubuntu box:
 #
 #     MCAST_BOX=debian MCAST_BOX_URL=https://example.com/debian.box vagrant up
 #
-# or use Lima (lima.yaml), which starts from Debian's own images.
+# or use Lima (lima.yaml), which uses the official Debian images.
 
 box = ENV.fetch("MCAST_BOX", "debian/bookworm64")
 url = ENV["MCAST_BOX_URL"]
@@ -21,7 +21,7 @@ Vagrant.configure("2") do |config|
   unless url || on_disk
     config.trigger.before :up do |trigger|
       trigger.warn = "#{box} comes from Vagrant's public registry, which closes on 31 December 2026. " \
-                     "If it is not found: MCAST_BOX=NAME MCAST_BOX_URL=ADDRESS vagrant up, or use lima.yaml."
+                     "If the box is not found, run MCAST_BOX=NAME MCAST_BOX_URL=ADDRESS vagrant up, or use lima.yaml."
     end
   end
 

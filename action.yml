@@ -1,5 +1,5 @@
 name: multicast-harness
-description: Run multicast scenarios in a lab of Linux network stacks; a failure says where a datagram was lost, and why
+description: Run multicast scenarios in a lab of Linux network stacks; failures show where and why a datagram was lost
 inputs:
   scenarios:
     description: >-
@@ -7,13 +7,13 @@ inputs:
       quotes or a separate line. Each entry must match at least one scenario file.
     default: scenarios/
   options:
-    description: Further options of mcast run, such as --compare model or --strict, quoted as in a shell
+    description: Additional options for mcast run, such as --compare model or --strict, quoted as in a shell
     default: ""
   packages:
     description: Ubuntu packages that the scenarios use, such as openvswitch-switch, separated by line breaks or spaces
     default: ""
   artifact:
-    description: Name of the artifact with the run folders; each job of a matrix needs a different name
+    description: Name of the artifact that contains the run folders; each matrix job needs a different name
     default: multicast-runs
 runs:
   using: composite
@@ -34,7 +34,7 @@ runs:
     - name: Check that labs can run here
       shell: bash
       run: |
-        # Since 23.10 Ubuntu's AppArmor takes the right to build labs from ordinary users.
+        # Since Ubuntu 23.10, AppArmor restricts the unprivileged user namespaces that labs need.
         rule=/proc/sys/kernel/apparmor_restrict_unprivileged_userns
         if [ "$(id -u)" != 0 ] && [ "$(cat "$rule" 2>/dev/null)" = 1 ]; then
           sudo sysctl -qw kernel.apparmor_restrict_unprivileged_userns=0
@@ -82,7 +82,7 @@ runs:
         for line in lines("SCENARIOS"):
             is_one_entry = len(line.partition("::")[2].split()) <= 1 and matches(line)
             for entry in [line] if is_one_entry else words("scenarios", line):
-                # Without this check, mcast would run its shipped scenarios instead of a missing scenarios/.
+                # Without this check, mcast would run its bundled scenarios instead of a missing scenarios/.
                 found = matches(entry)
                 if not found:
                     fail(f"{entry!r} matches no file or folder; check out the repository and correct the input 'scenarios'")
