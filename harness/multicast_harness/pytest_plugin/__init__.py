@@ -1,46 +1,34 @@
 """The pytest plugin, which collects ``*.scenario.yaml`` files and runs their labs ahead of time,
 concurrently.
 
-The plugin is loaded into every pytest run in its environment, so this module imports only pytest. Everything
-else is imported when a scenario file is collected. Other tests, and ``*.scenario.yaml`` files that belong to
-other tools, are not affected.
+The plugin is loaded into every pytest run in its environment, so it starts by importing only pytest.
+Everything else is imported when a scenario file is collected. Other tests, and ``*.scenario.yaml``
+files that belong to other tools, are not affected.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Generator
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
-if TYPE_CHECKING:
-    from multicast_harness.pytest_plugin.runner import Runner
-    from multicast_harness.workflows.sharding.local_shard import Part
+from multicast_harness.pytest_plugin._shared import PART_KEY as PART_KEY
+from multicast_harness.pytest_plugin._shared import REMARK, RUNNER_KEY, START_KEY, SUFFIX, TOLD_KEY, tell
 
-SUFFIX = ".scenario.yaml"
 MARKERS = (
     "scenario: a variant of a scenario file",
     "fault: a variant that shows a fault",
     "fix: a variant that heals a fault",
     "control: a variant to compare with",
 )
-REMARK = "remark"
-"""The name of the user property for remarks that the summary must show."""
 _ASSUMPTIONS = "harness_assumptions"
 """The attribute of a test report that holds the scenario's assumptions as plain data, for xdist."""
-RUNNER_KEY: pytest.StashKey[Runner] = pytest.StashKey()
-"""Config stash key for the session's runner."""
-PART_KEY: pytest.StashKey[Part] = pytest.StashKey()
-"""Config stash key for this machine's part of the selection. It is set only in a sharded session."""
 LEFT_OUT_KEY: pytest.StashKey[dict[Path, None]] = pytest.StashKey()
 """Config stash key for files that are named like scenarios but belong to another tool."""
 _TOLD = "harness_told"
-TOLD_KEY: pytest.StashKey[dict[str, None]] = pytest.StashKey()
-"""Config stash key for the messages in the terminal summary, including those from xdist workers."""
 _NOTHING_TO_RUN = (pytest.ExitCode.USAGE_ERROR, pytest.ExitCode.NO_TESTS_COLLECTED)
-START_KEY: pytest.StashKey[Callable[[], None]] = pytest.StashKey()
-"""Item stash key for the callable that starts the item's lab ahead of time."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -212,11 +200,6 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 def pytest_testnodedown(node: Any) -> None:
     """Collect an xdist worker's summary messages. A crashed worker has none."""
     tell(node.config, *getattr(node, "workeroutput", {}).get(_TOLD, ()))
-
-
-def tell(config: pytest.Config, *sentences: str) -> None:
-    """Add messages to the terminal summary, ignoring duplicates and empty strings."""
-    config.stash.setdefault(TOLD_KEY, {}).update(dict.fromkeys(filter(None, sentences)))
 
 
 def pytest_terminal_summary(

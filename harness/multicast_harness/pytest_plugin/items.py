@@ -22,7 +22,7 @@ from multicast_harness.engine.runner.session import RunRequest, two
 from multicast_harness.errors import ExitCode, HarnessError, HostError, LabError, ScenarioError
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.pytest_plugin import REMARK, RUNNER_KEY, START_KEY
+from multicast_harness.pytest_plugin._shared import REMARK, RUNNER_KEY, START_KEY
 from multicast_harness.pytest_plugin.runner import Runner
 from multicast_harness.reporting.text import comparison, outcomes
 from multicast_harness.reporting.text._assumptions import counted

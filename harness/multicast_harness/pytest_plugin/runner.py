@@ -15,7 +15,7 @@ from multicast_harness.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness.engine.runner.load import places
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.pytest_plugin import PART_KEY
+from multicast_harness.pytest_plugin._shared import PART_KEY
 
 if TYPE_CHECKING:
     from multicast_harness.workflows.sharding.durations import Measured

@@ -13,7 +13,7 @@ import pytest
 
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.errors import ExitCode, HostError, LabError
-from multicast_harness.pytest_plugin import PART_KEY, SUFFIX, TOLD_KEY, tell
+from multicast_harness.pytest_plugin._shared import PART_KEY, SUFFIX, TOLD_KEY, tell
 from multicast_harness.pytest_plugin.items import ScenarioItem
 from multicast_harness.pytest_plugin.runner import parent_of
 from multicast_harness.workflows.sharding import durations

@@ -13,12 +13,13 @@ from pathlib import Path
 import click
 
 from multicast_harness.cli.configs._change_report import Report
-from multicast_harness.cli.configs._snapshots import read_snapshots
 from multicast_harness.cli.shared.prediction_options import Predicting, prediction_options
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.errors import ExitCode
+from multicast_harness.ingest.input_files import InputFileError
 from multicast_harness.workflows.rollout._gate import ChangeCheck
 from multicast_harness.workflows.rollout._line_diff import Unverified
+from multicast_harness.workflows.rollout._snapshot_files import read_snapshots
 from multicast_harness.workflows.rollout.delivery_check import restarts
 
 _ACCEPTED = re.compile(r"(?P<file>.+?)(?::(?P<first>\d{1,9})(?:-(?P<last>\d{1,9}))?)?", re.DOTALL)
@@ -86,7 +87,11 @@ def command(
 ) -> ExitCode:
     """Compare both sets of files, simulate the differences and print the result."""
     acceptances = [_acceptance(option, old, new) for option in accept]
-    check = ChangeCheck(*read_snapshots(old, new), vlan)
+    try:
+        before, after = read_snapshots(old, new)
+    except InputFileError as error:
+        raise click.BadParameter(str(error), param_hint="OLD NEW") from error
+    check = ChangeCheck(before, after, vlan)
     if vlan is not None and not check.has_vlan(vlan):
         raise click.BadParameter(f"no switch configuration mentions VLAN {vlan}", param_hint="--vlan")
     total = sum(

@@ -12,7 +12,6 @@ import click
 
 from multicast_harness.assumptions import Assumption
 from multicast_harness.cli.configs._fix_result import FixResult, LabProof
-from multicast_harness.cli.configs.fix_commands import Lines
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option, strict_option
 from multicast_harness.cli.shared.prediction_options import Predicting, prediction_options
 from multicast_harness.cli.shared.progress import ProgressLine
@@ -32,6 +31,7 @@ from multicast_harness.workflows.emit import data
 from multicast_harness.workflows.fix._side_effects import unproven_effects
 from multicast_harness.workflows.fix.candidates import Move, Risk
 from multicast_harness.workflows.fix.search import Fix, Found, is_healthy, search
+from multicast_harness.workflows.fix_commands import Lines
 
 _MOST_SHOWN = 5
 _MOST_WRITTEN = 400

@@ -15,8 +15,6 @@ import click
 from multicast_harness._files import is_stream
 from multicast_harness._output import Kind, check_output, is_same_file, write_output
 from multicast_harness.assumptions import Assumption, AssumptionKind, summarize
-from multicast_harness.cli.configs._valid_draft import problems_of, valid_draft
-from multicast_harness.cli.configs.input_files import STDIN, Given, take
 from multicast_harness.errors import ExitCode, Problem, ScenarioError
 from multicast_harness.ingest.configs.base.line_coverage import Fate
 from multicast_harness.ingest.configs.data import device_data
@@ -41,9 +39,11 @@ from multicast_harness.ingest.draft.updates import (
     missing,
     vlans_in,
 )
+from multicast_harness.ingest.input_files import STDIN, Given, InputFileError, take
 from multicast_harness.scenario import source
 from multicast_harness.scenario.loader import SUFFIX
 from multicast_harness.scenario.source.decoding import decode
+from multicast_harness.workflows._valid_draft import problems_of, valid_draft
 
 _JSON = Kind(name="JSON output of mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
 _BYTE_ORDER_MARKS = {
@@ -120,9 +120,7 @@ def command(
                 f"{output} is the output; name the configurations too", param_hint="FILE"
             )
         files = tuple(names)
-    found = Given()
-    for name in files:
-        take(found, name, platform or "")
+    found = _read_inputs(files, platform or "")
     if wants_json:
         _write_json(found, output, vlan)
     elif fate is not None:
@@ -139,6 +137,17 @@ def command(
     for name in found.unknown:
         click.echo(f"{name}: no known configuration; --platform says whose it is", err=True)
     return ExitCode.BAD_INPUT if found.unknown or not found.devices else ExitCode.PASSED
+
+
+def _read_inputs(files: tuple[str, ...], platform: str) -> Given:
+    """Parse the input files. Raises BadParameter or ScenarioError."""
+    found = Given()
+    try:
+        for name in files:
+            take(found, name, platform)
+    except InputFileError as error:
+        raise click.BadParameter(str(error), param_hint="FILE") from error
+    return found
 
 
 def _is_earlier_output(name: str, output: Path) -> bool:

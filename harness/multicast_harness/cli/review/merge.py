@@ -13,8 +13,7 @@ from typing import Any
 import click
 
 from multicast_harness._output import is_same_file
-from multicast_harness.cli.review.report import beside
-from multicast_harness.cli.shared._inputs import run_inputs
+from multicast_harness.cli.shared._inputs import beside, run_inputs
 from multicast_harness.cli.shared.results import counted, gravest
 from multicast_harness.errors import ExitCode
 from multicast_harness.reporting.html import target

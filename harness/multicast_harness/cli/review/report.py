@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -10,9 +9,8 @@ from typing import Any
 
 import click
 
-from multicast_harness.cli.shared._inputs import run_inputs
+from multicast_harness.cli.shared._inputs import beside, run_inputs
 from multicast_harness.cli.shared.progress import ProgressLine
-from multicast_harness.engine.runner._paths import relative_path
 from multicast_harness.engine.runner.stored_runs import folders, load
 from multicast_harness.errors import ExitCode, ScenarioError
 from multicast_harness.reporting.html import target
@@ -96,16 +94,8 @@ def command(runs: tuple[Path, ...], output: Path | None, reader: str, wants_mask
     return ExitCode.PASSED
 
 
-def beside(runs: tuple[Path, ...], name: str) -> Path:
-    """Return the default path of an output file, in the deepest folder that contains all of ``runs``."""
-    try:
-        return relative_path(os.path.commonpath([run.resolve() for run in runs])) / name
-    except ValueError:  # The folders are on different Windows drives.
-        return Path(name)
-
-
 def _for_customer(found: tuple[Run, ...], mask: Mask | None) -> str:
-    from multicast_harness.cli.review.advice import advice_for  # noqa: PLC0415  it imports all that fixes need
+    from multicast_harness.workflows.advice import advice_for  # noqa: PLC0415  it imports all that fixes need
 
     page = customer_report(found, advice_for, mask)
     if page is None:

@@ -7,7 +7,7 @@ from dataclasses import asdict
 
 import click
 
-from multicast_harness.cli.setup.host_checks import Finding, findings
+from multicast_harness.engine.host_checks import Finding, findings
 from multicast_harness.engine.kernels._support import require_supported_host
 from multicast_harness.errors import ExitCode, HostError
 

@@ -1,10 +1,12 @@
-"""The input files behind a command-line argument, which no output may replace."""
+"""The input files of a command, which its output must not overwrite, and default output paths."""
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 from pathlib import Path
 
+from multicast_harness.engine.runner._paths import relative_path
 from multicast_harness.engine.runner.folder import LOG, PLAN, RECORDS, SOURCE
 from multicast_harness.engine.runner.stored_runs import folders
 
@@ -14,3 +16,11 @@ def run_inputs(argument: Path) -> Iterator[Path]:
     yield argument
     for folder in folders(argument):
         yield from (folder / name for name in (PLAN, RECORDS, SOURCE, LOG))
+
+
+def beside(runs: tuple[Path, ...], name: str) -> Path:
+    """Return the default path of an output file, in the deepest folder that contains all of ``runs``."""
+    try:
+        return relative_path(os.path.commonpath([run.resolve() for run in runs])) / name
+    except ValueError:  # The folders are on different Windows drives.
+        return Path(name)

@@ -8,9 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-import click
-
-from multicast_harness.cli.configs.input_files import Given, take
+from multicast_harness.ingest.input_files import Given, InputFileError, take
 from multicast_harness.scenario.loader import SUFFIX
 from multicast_harness.workflows.rollout._snapshot import InputFile
 
@@ -20,7 +18,7 @@ _METADATA = frozenset({".git", ".hg", ".svn", ".harness", ".DS_Store", "Thumbs.d
 
 
 def read_snapshots(old: Path, new: Path) -> tuple[list[InputFile], list[InputFile]]:
-    """Read both sides of a change. Raises BadParameter or ScenarioError."""
+    """Read both sides of a change. Raises InputFileError or ScenarioError."""
     before = [_read(name, path) for name, path in _files(old)]
     _require_configuration(old, before)
     platforms = {file.name: _switch_platform(file) for file in before}
@@ -35,7 +33,7 @@ def read_snapshots(old: Path, new: Path) -> tuple[list[InputFile], list[InputFil
 
 def _require_configuration(path: Path, files: list[InputFile]) -> None:
     if not any(file.configurations for file in files):
-        raise click.BadParameter(f"{path} has no configuration that is known", param_hint="OLD NEW")
+        raise InputFileError(f"{path} has no configuration that is known")
 
 
 def _switch_platform(file: InputFile) -> str:
@@ -56,7 +54,7 @@ def _files(root: Path) -> Iterator[tuple[str, Path]]:
             message = (
                 f"{root} contains more than {MAX_FILES} files; pass only the folder with the configurations"
             )
-            raise click.BadParameter(message, param_hint="OLD NEW")
+            raise InputFileError(message)
         try:
             entries = sorted(path.iterdir(), reverse=True)
         except OSError:
@@ -85,8 +83,8 @@ def _read(name: str, path: Path, platform: str = "") -> InputFile:
             found.platform.profile and found.platform.name != platform for found in given.devices
         ):
             take(given := Given(), str(path), platform)
-    except click.BadParameter as error:
-        return replace(file, problem=error.message)
+    except InputFileError as error:
+        return replace(file, problem=str(error))
     if not given.devices:
         return replace(file, problem="the file is not a configuration in any known format")
     return replace(

@@ -8,8 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-import click
-
+from multicast_harness.errors import ExitCode, HarnessError
 from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.base.platform import Platform
@@ -31,6 +30,12 @@ _OUTPUTS = Platform(name="outputs", title="outputs", read=lambda _ledger, _devic
 """Placeholder platform for a file that contains outputs but no configuration."""
 
 
+class InputFileError(HarnessError):
+    """Raised when an input file or folder is unreadable, too large, or of the wrong kind."""
+
+    exit_code = ExitCode.BAD_INPUT
+
+
 @dataclass(slots=True, kw_only=True)
 class Given:
     """The parsed input: device configurations, the cluster configuration, and evidence from outputs."""
@@ -47,10 +52,10 @@ class Given:
 
 
 def take(found: Given, name: str, platform: str) -> None:
-    """Parse one file and add its contents to ``found``. Raises ScenarioError."""
+    """Parse one file and add its contents to ``found``. Raises InputFileError or ScenarioError."""
     if name.endswith(SUFFIX):
         message = f"{name} is a scenario already; predict it with: mcast predict {shlex.quote(name)}"
-        raise click.BadParameter(message, param_hint="FILE")
+        raise InputFileError(message)
     lines = lines_of(text := _text(name))
     beside = outputs(lines, name)
     parsed = _rest(beside, lines, name, platform) if beside.lines else read_all(text, name, platform)
@@ -101,7 +106,7 @@ def _give_back(beside: Outputs, lines: Sequence[Line], ledger: Ledger) -> None:
 
 
 def _text(name: str) -> str:
-    """Return a file's text with undecodable bytes replaced. Raises BadParameter."""
+    """Return a file's text with undecodable bytes replaced. Raises InputFileError."""
     try:
         if name == STDIN:
             data = sys.stdin.buffer.read(_MOST_BYTES + 1)
@@ -110,8 +115,8 @@ def _text(name: str) -> str:
                 data = file.read(_MOST_BYTES + 1)
     except OSError as error:
         message = f"{name}: {(error.strerror or str(error)).lower()}"
-        raise click.BadParameter(message, param_hint="FILE") from error
+        raise InputFileError(message) from error
     if len(data) > _MOST_BYTES:
         message = f"{name} is longer than {_MOST_BYTES // 1_000_000} MB, and no configuration is"
-        raise click.BadParameter(message, param_hint="FILE")
+        raise InputFileError(message)
     return decode(data, "replace")

@@ -1,0 +1,32 @@
+"""Definitions that the plugin's modules share.
+
+This module is loaded into every pytest run, so it imports only pytest.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+import pytest
+
+if TYPE_CHECKING:
+    from multicast_harness.pytest_plugin.runner import Runner
+    from multicast_harness.workflows.sharding.local_shard import Part
+
+SUFFIX = ".scenario.yaml"
+REMARK = "remark"
+"""The name of the user property for remarks that the summary must show."""
+RUNNER_KEY: pytest.StashKey[Runner] = pytest.StashKey()
+"""Config stash key for the session's runner."""
+PART_KEY: pytest.StashKey[Part] = pytest.StashKey()
+"""Config stash key for this machine's part of the selection. It is set only in a sharded session."""
+TOLD_KEY: pytest.StashKey[dict[str, None]] = pytest.StashKey()
+"""Config stash key for the messages in the terminal summary, including those from xdist workers."""
+START_KEY: pytest.StashKey[Callable[[], None]] = pytest.StashKey()
+"""Item stash key for the callable that starts the item's lab ahead of time."""
+
+
+def tell(config: pytest.Config, *sentences: str) -> None:
+    """Add messages to the terminal summary, ignoring duplicates and empty strings."""
+    config.stash.setdefault(TOLD_KEY, {}).update(dict.fromkeys(filter(None, sentences)))
