@@ -33,7 +33,7 @@ class Kind:
 
 
 class OverwriteError(HostError):
-    """The name of an output is that of a file which must be kept. This is a usage error."""
+    """Raised when an output would overwrite a file that must be preserved. This is a usage error."""
 
     exit_code = ExitCode.BAD_INPUT
 
@@ -57,9 +57,9 @@ def check_output(
         if is_stream(path):
             return
         if path.is_dir():
-            raise HostError(f"{path} is a folder", "name a file in it")
+            raise HostError(f"{path} is a folder", "specify a file name instead")
         if not path.parent.is_dir():
-            problem = f"{path} cannot be written: there is no folder {path.parent}"
+            problem = f"{path} cannot be written: the folder {path.parent} does not exist"
             raise HostError(problem, f"create the folder, or {other}")
         for source in inputs:
             if is_same_file(path, source):
@@ -69,7 +69,8 @@ def check_output(
                 )
         if kind is not None and path.exists() and not _is_replaceable(path, kind):
             raise OverwriteError(
-                f"{path} exists, and is no {kind.name}", f"{other}, or remove the file first"
+                f"{path} already exists and is not a {kind.name}",
+                f"{other}, or remove the file first",
             )
     except OSError as error:
         raise HostError(f"{path} cannot be read: {error.strerror}", other) from error
@@ -95,7 +96,7 @@ def write_output(
 
 
 def _is_replaceable(path: Path, kind: Kind) -> bool:
-    # The name of a link says nothing about the file behind it.
+    # Use the suffix of the link's target, since the link's own name does not identify the contents.
     if Path(os.path.realpath(path)).suffix.lower() in kind.suffixes and path.stat().st_nlink == 1:
         return True
     with path.open("rb") as file:

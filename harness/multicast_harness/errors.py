@@ -92,7 +92,7 @@ def unwritten(what: object, error: OSError, *, option: str = "--folder DIR") -> 
     """
     cure = f"use another folder: {option}" if option else "use another folder"
     if error.errno in _FULL:
-        cure = f"make room, or {cure}"
+        cure = f"free some disk space, or {cure}"
     return HostError(f"{what} cannot be written: {error.strerror}", cure)
 
 

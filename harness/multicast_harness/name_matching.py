@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from multicast_harness.errors import ExitCode, HarnessError
 
-_MOST_LISTED = 12
+_MAX_LISTED = 12
 
 
 class UnknownNameError(HarnessError):
@@ -27,16 +27,16 @@ def meant(word: str, names: Iterable[str], what: str) -> str:
     if len(begun) == 1:
         return begun[0]
     if begun:
-        raise UnknownNameError(f'"{word}" may be {listed(begun)}: write more of the name')
-    from difflib import get_close_matches  # noqa: PLC0415  loaded for a slip of the pen alone
+        raise UnknownNameError(f'"{word}" is ambiguous and matches {listed(begun)}; use a longer prefix')
+    from difflib import get_close_matches  # noqa: PLC0415  needed only for a mistyped name
 
     close = get_close_matches(word, known, n=1)
     guess = f'did you mean "{close[0]}"? ' if close else ""
-    raise UnknownNameError(f'there is no {what} "{word}"; {guess}there are: {listed(known)}')
+    raise UnknownNameError(f'unknown {what} "{word}"; {guess}available names: {listed(known)}')
 
 
 def listed(names: Iterable[str]) -> str:
     """Join names with commas. A long list is truncated and ends with the number of omitted names."""
     known = list(names)
-    more = len(known) - _MOST_LISTED
-    return ", ".join(known[:_MOST_LISTED]) + (f" and {more} more" if more > 0 else "")
+    more = len(known) - _MAX_LISTED
+    return ", ".join(known[:_MAX_LISTED]) + (f" and {more} more" if more > 0 else "")

@@ -118,7 +118,7 @@ def test_labs_are_interrupted_as_ever_by_exitfirst(pytester: pytest.Pytester, sc
     ("options", "words"),
     [
         (("--harness-compare=nothing",), "*--harness-compare: there is no backend 'nothing'*"),
-        (("--harness-compare", "some/folder"), "*files go before this option*"),
+        (("--harness-compare", "some/folder"), "*put file paths before this option*"),
         (("--harness-backend", "fake", "--harness-compare=fake"), "*compared with another backend*"),
         (("--harness-backend", "fake", "--harness-compare=fake-hostless"), "*both build labs*"),
     ],

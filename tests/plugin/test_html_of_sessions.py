@@ -33,4 +33,4 @@ def test_a_file_of_somebody_else_is_refused(session, pytester):
     pytester.path.joinpath("all.html").write_text("mine", encoding="utf-8")
     done = session()
     assert done.ret is pytest.ExitCode.USAGE_ERROR
-    done.stderr.fnmatch_lines(["*--harness-html: *is no report of mcast*"])
+    done.stderr.fnmatch_lines(["*--harness-html: *already exists and is not a report*"])

@@ -48,7 +48,9 @@ def test_three_shards_run_everything_once(session, pytester, options, capsys):
         for number in (1, 2, 3)
     ]
     for number, done in enumerate(sessions, 1):
-        done.stdout.fnmatch_lines([f"shard {number}/3 runs * of 5; durations are estimated, since *"])
+        done.stdout.fnmatch_lines(
+            [f"shard {number}/3 runs * of 5 scenarios; durations are estimated because *"]
+        )
     found = records(pytester)
     assert list(found) == ["shard-1-of-3", "shard-2-of-3", "shard-3-of-3"]
     ran = [name for names in found.values() for name in names]
@@ -76,7 +78,9 @@ def test_other_tests_are_not_cut(session, pytester):
 @pytest.mark.parametrize("options", [(), ("-n", "2")])
 def test_an_empty_shard_passes_and_says_so(session, options):
     done = session("--harness-shard", "2/2", "-k", "fine", *options)
-    done.stdout.fnmatch_lines(["shard 2/2 is empty: other shards run all that was chosen (1)"])
+    done.stdout.fnmatch_lines(
+        ["shard 2/2 is empty, because all selected scenarios (1) are assigned to other shards"]
+    )
     assert done.ret == pytest.ExitCode.OK
 
 
@@ -87,7 +91,7 @@ def test_a_selection_of_nothing_is_still_nothing(session):
 def test_what_is_no_shard_is_refused(session):
     done = session("--harness-shard", "0/3")
     assert done.ret == pytest.ExitCode.USAGE_ERROR
-    done.stderr.fnmatch_lines(["*--harness-shard: '0/3' is no shard: write NUMBER/TOTAL, such as 3/10*"])
+    done.stderr.fnmatch_lines(["*--harness-shard: invalid shard '0/3': expected NUMBER/TOTAL, such as 3/10*"])
 
 
 def test_collecting_only_leaves_no_record(session, pytester):
@@ -103,7 +107,7 @@ def test_sessions_without_shards_keep_how_long_runs_took(session, pytester):
     assert set(data["seconds"]) == ALL - {"mixed.scenario.yaml::toolless[fake]"}
     done = session("--harness-shard", "1/2", *known)
     done.stdout.fnmatch_lines(
-        ["shard 1/2 runs * of 5; durations are from * (4 of 5, others are estimated), *"]
+        ["shard 1/2 runs * of 5 scenarios; durations were read from * (4 of 5; the rest are estimated); *"]
     )
 
 
@@ -111,7 +115,7 @@ def test_durations_that_cannot_be_kept_are_no_failure(session, pytester):
     pytester.path.joinpath("mine.json").write_text("mine", encoding="utf-8")
     done = session("--harness-durations", "mine.json", "-k", "fine", "-n", "2")
     assert done.ret == pytest.ExitCode.OK
-    done.stdout.fnmatch_lines(["mine.json is no file of durations, and is left as it is"])
+    done.stdout.fnmatch_lines(["mine.json is not a durations file and was left unchanged"])
 
 
 @pytest.fixture
@@ -163,7 +167,7 @@ def test_a_file_that_cannot_be_loaded_fails_the_merge(session, pytester, merge, 
     text = "scenario: x\nnetwork: 1\nexpect: 2\n"
     pytester.path.joinpath("wrong.scenario.yaml").write_text(text, encoding="utf-8")
     session("--harness-shard", "1/1", "-k", "fine", *options)
-    assert merge() == (ExitCode.BAD_INPUT, "1 passed, 1 refused", ["error"])
+    assert merge() == (ExitCode.BAD_INPUT, "1 passed, 1 rejected", ["error"])
 
 
 def test_a_session_without_scenarios_leaves_no_unfinished_shard(session, pytester):

@@ -172,7 +172,7 @@ def execute(arguments: list[str] | None = None) -> ExitCode:
 
 def _internal_error(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
     """Report an internal error briefly, save its traceback to a file, and exit with status 3."""
-    import tempfile  # noqa: PLC0415  a run without a mistake of ours starts without them
+    import tempfile  # noqa: PLC0415  needed only after an internal error
     import traceback  # noqa: PLC0415
 
     text = "".join(traceback.format_exception(kind, error, trace))

@@ -28,12 +28,12 @@ if TYPE_CHECKING:
 
 FDS_A_NODE = 6
 """File descriptors per node: namespace, netlink, tap, and the sockets of two streams and a mesh."""
-_OWN_FDS = 64
+_RESERVED_FDS = 64
 _MANY_NODES = 1000
 _SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin"
 """Directories for administrative tools, which are often missing from an ordinary user's PATH."""
 _PYTHON_FLOOR = (3, 11)
-_OWN_BRIDGE_NETFILTER = (5, 3)
+_PER_NAMESPACE_NETFILTER = (5, 3)
 """The first kernel version in which bridge-nf-call-iptables is per network namespace."""
 
 
@@ -52,21 +52,21 @@ class Finding:
 def findings() -> tuple[Finding, ...]:
     """Run all checks and return their results, with the required capabilities first."""
     if not is_linux():
-        return tuple(_outside())
-    return (*_outside(), *_isolated(), *_limits(), *_tools(), _virtual_time())
+        return tuple(_system_checks())
+    return (*_system_checks(), *_isolated(), *_limits(), *_tools(), _virtual_time())
 
 
-# --- what can be read -------------------------------------------------------------------------------------
+# --- read-only checks -------------------------------------------------------------------------------------
 
 
-def _outside() -> Iterator[Finding]:
+def _system_checks() -> Iterator[Finding]:
     yield Finding(
         name="Linux",
         ok=is_linux(),
         detail=f"Linux {platform.release()}" if is_linux() else f"this host runs {system_name()}",
         needed=True,
         cure="run on Linux, or in a Linux virtual machine",
-        cost="labs and the tools for a live network do not work; all other commands do",
+        cost="labs and the live network tools are unavailable; all other commands work",
     )
     yield Finding(
         name="Python",
@@ -74,7 +74,7 @@ def _outside() -> Iterator[Finding]:
         detail=platform.python_version(),
         needed=True,
         cure="install Python 3.11 or later",
-        cost="nothing runs",
+        cost="no mcast command can run",
     )
 
 
@@ -83,15 +83,17 @@ def _limits() -> Iterator[Finding]:
     yield Finding(
         name="netdev_max_backlog",
         ok=backlog is None or backlog >= 1000,
-        detail="cannot be read here" if backlog is None else f"{backlog} frames per core",
+        detail="cannot be read on this host" if backlog is None else f"{backlog} frames per core",
         cure="sysctl -w net.core.netdev_max_backlog=5000",
-        cost="this machine drops bursts of large labs, and such runs are inconclusive",
+        cost="this host drops traffic bursts in large labs, which makes those runs inconclusive",
     )
     calls = _number("/proc/sys/net/bridge/bridge-nf-call-iptables")
     yield Finding(
         name="br_netfilter",
-        ok=not calls or _kernel() >= _OWN_BRIDGE_NETFILTER,
-        detail="not loaded" if calls is None else f"bridge-nf-call-iptables = {calls}, labs have their own",
+        ok=not calls or _kernel() >= _PER_NAMESPACE_NETFILTER,
+        detail="not loaded"
+        if calls is None
+        else f"bridge-nf-call-iptables = {calls}; labs have a separate setting",
         cure="sysctl -w net.bridge.bridge-nf-call-iptables=0",
         cost="the host's iptables rules may drop frames on the labs' bridges",
     )
@@ -103,18 +105,22 @@ def _tools() -> Iterator[Finding]:
         (
             "nft",
             "nftables",
-            "scenarios whose nodes have nft rules, and looking at switch tables in a kept lab",
+            "scenarios whose nodes have nft rules, and inspection of switch tables in a persistent lab",
         ),
         (
             "ovs-vswitchd",
             "openvswitch-switch",
-            "switches with the profiles ovs and ovs-strict, unless they have emulated: on",
+            "switches that use the ovs or ovs-strict profile without the setting 'emulated: on'",
         ),
         ("ssmpingd", "ssmping", "scenarios that run the real ssmping, asmping or mcfirst (tool: system)"),
-        ("ip", "iproute2", "ip on the nodes of a kept lab"),
-        ("nsenter", "util-linux", "the nsenter commands of mcast run --hold (mcast shell works without it)"),
-        ("tcpdump", "tcpdump", "tcpdump on the nodes of a kept lab (mcast capture works without it)"),
-        ("mnexec", "mininet", "labs that Mininet builds (--backend mininet)"),
+        ("ip", "iproute2", "the ip command on the nodes of a persistent lab"),
+        (
+            "nsenter",
+            "util-linux",
+            "the nsenter commands printed by mcast run --hold (mcast shell works without it)",
+        ),
+        ("tcpdump", "tcpdump", "tcpdump on the nodes of a persistent lab (mcast capture works without it)"),
+        ("mnexec", "mininet", "labs built by Mininet (--backend mininet)"),
     ):
         path = shutil.which(tool) or shutil.which(tool, path=_SYSTEM_PATH)
         yield Finding(
@@ -128,7 +134,7 @@ def _tools() -> Iterator[Finding]:
 
 def _virtual_time() -> Finding:
     found = cache.kernels()
-    problem, cure = "no kernel has been built for it", cache.BUILD
+    problem, cure = "no User-Mode Linux kernel has been built", cache.BUILD
     try:
         require_supported_host()
     except HostError as error:
@@ -138,7 +144,7 @@ def _virtual_time() -> Finding:
         ok=bool(found),
         detail=f"Linux {found[0].release}" if found else problem,
         cure=cure,
-        cost="everything works, but labs need the rights above and can be disturbed by a busy machine",
+        cost="all features work, but labs need the privileges listed above and can be disturbed by host load",
     )
 
 
@@ -154,8 +160,9 @@ def _number(path: str) -> int | None:
         return None
 
 
-# --- what must be tried -----------------------------------------------------------------------------------
+# --- checks that change kernel state ----------------------------------------------------------------------
 
+_NO_LABS = "labs cannot run; mcast check, mcast plan and mcast judge still work"
 _SWITCH = "probe"
 _PORT = "p1"
 _HOST = "n1"
@@ -189,8 +196,8 @@ def _isolated() -> tuple[Finding, ...]:
                 ok=False,
                 detail="the test process crashed; see above",
                 needed=True,
-                cure="report this with the traceback above",
-                cost="it is unknown what this host can do",
+                cure="report this as a bug and include the traceback above",
+                cost="the capabilities of this host could not be determined",
             ),
         )
     return tuple(Finding(**finding) for finding in json.loads(text))
@@ -202,39 +209,41 @@ def _probe_kernel() -> Iterator[Finding]:
     from multicast_harness.engine.runner import workers  # noqa: PLC0415
 
     yield _try(
-        "watched processes (pidfd)",
+        "process monitoring (pidfd)",
         workers.check_host,
         needed=True,
         cure=workers.NEEDED,
-        cost="no labs; check, plan and judge work",
+        cost=_NO_LABS,
     )
     root = userns.has_capabilities()
     try:
         userns.isolate()
     except HostError as error:
         yield Finding(
-            name="rights",
+            name="privileges",
             ok=False,
             detail=error.missing,
             needed=True,
             cure=error.cure,
-            cost="no labs; check, plan and judge work",
+            cost=_NO_LABS,
         )
         return
-    detail = "root" if root else "an unprivileged user namespace; receive buffers stay at net.core.rmem_max"
-    yield Finding(name="rights", ok=True, detail=detail, needed=True)
+    detail = (
+        "root" if root else "unprivileged user namespace; receive buffers are limited to net.core.rmem_max"
+    )
+    yield Finding(name="privileges", ok=True, detail=detail, needed=True)
     yield _files(namespaces.raise_fd_limit())
     yield from _probe_network()
 
 
 def _files(limit: int) -> Finding:
-    nodes = (limit - _OWN_FDS) // FDS_A_NODE
+    nodes = (limit - _RESERVED_FDS) // FDS_A_NODE
     return Finding(
         name="open files",
         ok=nodes >= _MANY_NODES,
-        detail=f"{limit}: labs of up to about {nodes} nodes",
-        cure="ulimit -Hn 65536 (or LimitNOFILE= of the service)",
-        cost=f"labs of more than {nodes} nodes are refused",
+        detail=f"{limit}, enough for labs of up to about {nodes} nodes",
+        cure="ulimit -Hn 65536 (or set LimitNOFILE= in the systemd service)",
+        cost=f"labs with more than {nodes} nodes cannot run",
     )
 
 
@@ -259,13 +268,13 @@ def _probe_network() -> Iterator[Finding]:
         fabric.build,
         needed=True,
         cure=error_hints.NETWORKS,
-        cost="no labs; check, plan and judge work",
+        cost=_NO_LABS,
     )
     yield built
     if built.ok:
         yield _probe_bridge(fabric)
         yield from _probe_data_plane(fabric)
-        yield _probe_room(fabric)
+        yield _probe_sandbox(fabric)
     fabric.close()
 
 
@@ -273,23 +282,25 @@ def _probe_bridge(fabric: Fabric) -> Finding:
     from multicast_harness.engine.netns.linux import error_hints  # noqa: PLC0415
     from multicast_harness.engine.netns.switches import kernel_bridge  # noqa: PLC0415
 
-    def ask() -> None:
+    def read_querier() -> None:
         fabric.bridge_options(_SWITCH, {"mcast_querier": 1})
         if not kernel_bridge.queriers_in(fabric.bridge_link(_SWITCH)):
-            raise HostError("the kernel does not report it", error_hints.BRIDGE_QUERIER)
+            raise HostError(
+                "the kernel does not report the bridge's current querier", error_hints.BRIDGE_QUERIER
+            )
 
     return _try(
-        "the querier that a Linux bridge knows",
-        ask,
+        "querier state of Linux bridges",
+        read_querier,
         cure=error_hints.BRIDGE_QUERIER,
-        cost="tables and explanations of genuine Linux bridges name no querier",
+        cost="tables and explanations do not show the querier of native Linux bridges",
     )
 
 
-def _probe_room(fabric: Fabric) -> Finding:
+def _probe_sandbox(fabric: Fabric) -> Finding:
     from multicast_harness.engine.netns.persistent.sandboxes import CURE, Rooms  # noqa: PLC0415
 
-    def furnish() -> None:
+    def enter_sandbox() -> None:
         rooms = Rooms("")
         try:
             rooms.enter(_HOST, fabric.host_fd(_HOST))
@@ -297,8 +308,8 @@ def _probe_room(fabric: Fabric) -> Finding:
             rooms.close()
 
     return _try(
-        "programs on the nodes of a kept lab",
-        furnish,
+        "programs on the nodes of a persistent lab",
+        enter_sandbox,
         cure=CURE,
         cost="mcast exec, mcast shell and mcast capture do not work",
     )
@@ -325,14 +336,14 @@ def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
         "packet sockets (AF_PACKET)",
         open_tap,
         needed=True,
-        cure="a kernel with CONFIG_PACKET (modprobe af_packet)",
-        cost="no labs, since switches would see no IGMP",
+        cure="use a kernel with CONFIG_PACKET (modprobe af_packet)",
+        cost="labs cannot run, because switches cannot receive IGMP messages",
     )
     yield _try(
         "nftables in the bridge family",
         lambda: DataPlane(namespace).install(),
         cure=error_hints.DATA_PLANE,
-        cost="no switch profiles except linux-bridge",
+        cost="only the linux-bridge switch profile is available",
     )
 
     def lose(*, unnoticed: bool) -> None:
@@ -347,16 +358,16 @@ def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
             mute_kernel(INTERFACE, Dialect)
 
     yield _try(
-        "nftables egress hook (links that lose frames)",
+        "nftables egress hook (frame loss on links)",
         use_egress_hook,
         cure=error_hints.EGRESS_HOOK,
-        cost="links cannot lose frames or fall silent, and nodes cannot have host:",
+        cost="frame loss and silent link failures cannot be simulated, and nodes cannot use the 'host' key",
     )
     yield _try(
-        "nftables fwd (links of Open vSwitch that lose frames)",
+        "nftables fwd (frame loss on Open vSwitch links)",
         lambda: lose(unnoticed=True),
         cure=error_hints.FORWARDING,
-        cost="links of a genuine Open vSwitch cannot lose frames or fall silent",
+        cost="frame loss and silent link failures cannot be simulated on native Open vSwitch links",
     )
 
 

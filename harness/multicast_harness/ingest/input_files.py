@@ -24,7 +24,7 @@ from multicast_harness.scenario.loader import SUFFIX
 from multicast_harness.scenario.source.decoding import decode
 
 STDIN = "-"
-_MOST_BYTES = 16_000_000
+_MAX_BYTES = 16_000_000
 """The configuration of a chassis with a thousand ports is a few megabytes long."""
 _OUTPUTS = Platform(name="outputs", title="outputs", read=lambda _ledger, _device: None, marks=())
 """Placeholder platform for a file that contains outputs but no configuration."""
@@ -54,12 +54,17 @@ class Given:
 def take(found: Given, name: str, platform: str) -> None:
     """Parse one file and add its contents to ``found``. Raises InputFileError or ScenarioError."""
     if name.endswith(SUFFIX):
-        message = f"{name} is a scenario already; predict it with: mcast predict {shlex.quote(name)}"
+        message = (
+            f"{name} is a scenario file, not a configuration; to predict its results, run: "
+            f"mcast predict {shlex.quote(name)}"
+        )
         raise InputFileError(message)
     lines = lines_of(text := _text(name))
     beside = outputs(lines, name)
-    parsed = _rest(beside, lines, name, platform) if beside.lines else read_all(text, name, platform)
-    if not parsed or not (platform or any(map(_says_something, parsed))):
+    parsed = (
+        _parse_remainder(beside, lines, name, platform) if beside.lines else read_all(text, name, platform)
+    )
+    if not parsed or not (platform or any(map(_has_used_lines, parsed))):
         (found.pasted if read_outputs(text, name).sections else found.unknown).append(name)
         return
     found.devices.extend(parsed)
@@ -68,15 +73,17 @@ def take(found: Given, name: str, platform: str) -> None:
     found.evidence.add(beside.evidence.of(parsed[0].device.host if len(parsed) == 1 else ""))
     found.output_lines[name] = beside.lines
     for configuration in parsed:
-        _give_back(beside, lines, configuration.ledger)
+        _add_output_coverage(beside, lines, configuration.ledger)
 
 
-def _says_something(configuration: Configuration) -> bool:
+def _has_used_lines(configuration: Configuration) -> bool:
     """Return whether any line was used. An output can resemble a configuration without being one."""
     return configuration.platform is _OUTPUTS or configuration.ledger.counts()[Fate.USED] > 0
 
 
-def _rest(beside: Outputs, lines: Sequence[Line], name: str, platform: str) -> tuple[Configuration, ...]:
+def _parse_remainder(
+    beside: Outputs, lines: Sequence[Line], name: str, platform: str
+) -> tuple[Configuration, ...]:
     """Parse a file with its outputs removed. The remainder may not be a configuration."""
     rest = "\n".join("" if line.number in beside.lines else line.text for line in lines)
     if recognise(rest) is not None and (parsed := read_all(rest, name, platform)):
@@ -88,7 +95,7 @@ def _rest(beside: Outputs, lines: Sequence[Line], name: str, platform: str) -> t
     return (Configuration(platform=_OUTPUTS, device=Device(platform=_OUTPUTS.name), ledger=ledger),)
 
 
-def _give_back(beside: Outputs, lines: Sequence[Line], ledger: Ledger) -> None:
+def _add_output_coverage(beside: Outputs, lines: Sequence[Line], ledger: Ledger) -> None:
     """Add the output lines to the line coverage of the surrounding configuration."""
     if not beside.lines:
         return
@@ -109,14 +116,14 @@ def _text(name: str) -> str:
     """Return a file's text with undecodable bytes replaced. Raises InputFileError."""
     try:
         if name == STDIN:
-            data = sys.stdin.buffer.read(_MOST_BYTES + 1)
+            data = sys.stdin.buffer.read(_MAX_BYTES + 1)
         else:
             with Path(name).open("rb") as file:
-                data = file.read(_MOST_BYTES + 1)
+                data = file.read(_MAX_BYTES + 1)
     except OSError as error:
         message = f"{name}: {(error.strerror or str(error)).lower()}"
         raise InputFileError(message) from error
-    if len(data) > _MOST_BYTES:
-        message = f"{name} is longer than {_MOST_BYTES // 1_000_000} MB, and no configuration is"
+    if len(data) > _MAX_BYTES:
+        message = f"{name} is too large for a configuration file (over {_MAX_BYTES // 1_000_000} MB)"
         raise InputFileError(message)
     return decode(data, "replace")

@@ -19,15 +19,15 @@ from multicast_harness.pytest_plugin._shared import REMARK, RUNNER_KEY, START_KE
 
 MARKERS = (
     "scenario: a variant of a scenario file",
-    "fault: a variant that shows a fault",
-    "fix: a variant that heals a fault",
-    "control: a variant to compare with",
+    "fault: a scenario variant that reproduces a fault",
+    "fix: a scenario variant that fixes a fault",
+    "control: a scenario variant that serves as a baseline for comparison",
 )
 _ASSUMPTIONS = "harness_assumptions"
 """The attribute of a test report that holds the scenario's assumptions as plain data, for xdist."""
 LEFT_OUT_KEY: pytest.StashKey[dict[Path, None]] = pytest.StashKey()
 """Config stash key for files that are named like scenarios but belong to another tool."""
-_TOLD = "harness_told"
+_WORKER_MESSAGES = "harness_told"
 _NOTHING_TO_RUN = (pytest.ExitCode.USAGE_ERROR, pytest.ExitCode.NO_TESTS_COLLECTED)
 
 
@@ -104,23 +104,24 @@ def pytest_configure(config: pytest.Config) -> None:
     compare = config.getoption("--harness-compare")
     if compare and config.getoption("--harness-hold"):
         raise pytest.UsageError(
-            "--harness-hold keeps a failed lab, but --harness-compare needs a finished run"
+            "--harness-hold cannot be combined with --harness-compare, "
+            "because a comparison needs a finished run"
         )
     if wanted or compare:
         _check_backends(wanted, compare)
     if (shard := config.getoption("--harness-shard")) is not None:
-        from multicast_harness.pytest_plugin.shard import Cutting  # noqa: PLC0415  only where somebody asks
+        from multicast_harness.pytest_plugin.shard import Cutting  # noqa: PLC0415  needed only with this option
 
         config.pluginmanager.register(Cutting(config, shard), "harness-shard")
     if (html := config.getoption("--harness-html")) is not None:
-        from multicast_harness.pytest_plugin.html import Html  # noqa: PLC0415  only where somebody asks
+        from multicast_harness.pytest_plugin.html import Html  # noqa: PLC0415  needed only with this option
 
         config.pluginmanager.register(Html(config.invocation_params.dir / html), "harness-html")
 
 
 def _check_backends(wanted: list[str], compare: str | None) -> None:
     """Raise UsageError if a backend does not exist or two backends cannot be compared."""
-    from multicast_harness.engine.runner import backends, session  # noqa: PLC0415  only where somebody asks
+    from multicast_harness.engine.runner import backends, session  # noqa: PLC0415  needed only with this option
 
     for name in wanted:
         if not backends.is_known(name):
@@ -128,7 +129,11 @@ def _check_backends(wanted: list[str], compare: str | None) -> None:
     if compare is None:
         return
     if not backends.is_known(compare):
-        hint = "" if "/" not in compare else "; files go before this option, or write --harness-compare=model"
+        hint = (
+            ""
+            if "/" not in compare
+            else "; put file paths before this option, or use --harness-compare=model"
+        )
         raise pytest.UsageError(f"--harness-compare: {backends.UnknownBackendError(compare)}{hint}")
     for name in wanted or [backends.DEFAULT]:
         try:
@@ -141,12 +146,12 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
     """Collect scenario files of this harness."""
     if not file_path.name.endswith(SUFFIX):
         return None
-    from multicast_harness.scenario.ownership import is_ours  # noqa: PLC0415  only where there are such files
+    from multicast_harness.scenario.ownership import is_ours  # noqa: PLC0415  needed only for scenario files
 
     if not is_ours(file_path):
         parent.config.stash.setdefault(LEFT_OUT_KEY, {})[file_path] = None
         return None
-    from multicast_harness.pytest_plugin.items import ScenarioFile  # noqa: PLC0415  only where there are scenarios
+    from multicast_harness.pytest_plugin.items import ScenarioFile  # noqa: PLC0415  needed only for scenario files
 
     collector: pytest.Collector = ScenarioFile.from_parent(parent, path=file_path)
     return collector
@@ -193,13 +198,13 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
         runner.close()
         tell(session.config, runner.problem)
     if hasattr(session.config, "workeroutput"):
-        session.config.workeroutput[_TOLD] = list(session.config.stash.get(TOLD_KEY, ()))
+        session.config.workeroutput[_WORKER_MESSAGES] = list(session.config.stash.get(TOLD_KEY, ()))
 
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any) -> None:
     """Collect an xdist worker's summary messages. A crashed worker has none."""
-    tell(node.config, *getattr(node, "workeroutput", {}).get(_TOLD, ()))
+    tell(node.config, *getattr(node, "workeroutput", {}).get(_WORKER_MESSAGES, ()))
 
 
 def pytest_terminal_summary(
@@ -216,8 +221,8 @@ def pytest_terminal_summary(
     found |= config.stash.get(TOLD_KEY, {})
     others = config.stash.get(LEFT_OUT_KEY, {})
     if others and (RUNNER_KEY in config.stash or exitstatus in _NOTHING_TO_RUN):
-        from multicast_harness.engine.runner._paths import relative_path  # noqa: PLC0415  only where there are such files
-        from multicast_harness.scenario.ownership import left_out  # noqa: PLC0415  only where there are such files
+        from multicast_harness.engine.runner._paths import relative_path  # noqa: PLC0415  needed only for scenario files
+        from multicast_harness.scenario.ownership import left_out  # noqa: PLC0415  needed only for scenario files
 
         here = config.invocation_params.dir
         found[left_out(relative_path(file, here) for file in others)] = None
@@ -235,14 +240,15 @@ def _summarize_assumptions(terminalreporter: pytest.TerminalReporter, *, show_al
     }
     if not any(found.values()):
         return
-    from multicast_harness.reporting.text._assumptions import from_data, overview  # noqa: PLC0415  only after scenarios
+    from multicast_harness.reporting.text._assumptions import from_data, overview  # noqa: PLC0415  needed only after scenarios ran
 
     terminalreporter.section("assumptions")
     for line in overview({name: from_data(found[name]) for name in sorted(found)}, show_all=show_all):
         terminalreporter.line(line)
     if not show_all:
         terminalreporter.line(
-            "--harness-assumptions lists them for each scenario; --harness-strict fails on them"
+            "use --harness-assumptions to list the assumptions of each scenario, "
+            "or --harness-strict to treat them as failures"
         )
 
 

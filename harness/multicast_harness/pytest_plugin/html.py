@@ -36,7 +36,7 @@ class Html:
             raise pytest.UsageError(f"--harness-html: {error}") from None
         self._file = file
         self._runs: dict[str, Run] = {}
-        self._said = ""
+        self._summary = ""
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(
@@ -71,18 +71,18 @@ class Html:
             if item.nodeid not in self._runs:
                 self._runs[item.nodeid] = Run(result=_not_run(item), folder=None)
         if not self._runs:
-            self._said = f"no scenario ran: {self._file} is not written"
+            self._summary = f"no scenarios ran, so {self._file} was not written"
             return
         try:
             target.write(report(tuple(self._runs.values())), self._file, option="--harness-html")
-            self._said = f"report: {self._file}"
+            self._summary = f"report: {self._file}"
         except HostError as error:
-            self._said = f"no report: {error}"
+            self._summary = f"the report was not written: {error}"
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         """Print the path of the page, or the reason why it was not written."""
-        if self._said:
-            terminalreporter.line(self._said)
+        if self._summary:
+            terminalreporter.line(self._summary)
 
 
 def _not_run(item: ScenarioItem) -> Result:

@@ -43,7 +43,7 @@ class InconclusiveError(Exception):
 
     def __init__(self, outcome: Outcome) -> None:
         self.outcome = outcome
-        super().__init__(f"inconclusive: {outcome.impairments or 'too little was observed'}")
+        super().__init__(f"inconclusive: {outcome.impairments or 'the run produced too few observations'}")
 
 
 class PartedError(Exception):
@@ -57,7 +57,7 @@ class PartedError(Exception):
 
 
 class _UnverifiedError(Exception):
-    """Raised in strict mode when a scenario passes but rests on assumptions."""
+    """Raised in strict mode when a scenario passes but depends on assumptions."""
 
 
 class ScenarioFile(pytest.File):
@@ -149,7 +149,7 @@ class ScenarioItem(pytest.Item):
             *(("assumption", str(assumption)) for assumption in outcome.assumptions),
         ]
         if isinstance(outcome.error, HostError) and not self.config.getoption("--harness-require"):
-            pytest.skip(f"{outcome.error}; without a lab: --harness-backend model")
+            pytest.skip(f"{outcome.error}; to run without a lab, use --harness-backend model")
         if outcome.error is not None:
             raise outcome.error
         if outcome.interrupted:
@@ -158,9 +158,9 @@ class ScenarioItem(pytest.Item):
             raise InconclusiveError(outcome)
         if outcome.status is not Status.PASSED:
             raise DeliveryFailedError(outcome)
-        self._raise_if_parted(outcome)
+        self._raise_if_diverged(outcome)
         if outcome.exit_code is ExitCode.UNVERIFIED:
-            raise _UnverifiedError(f"the scenario passed but rests on {counted(outcome.assumptions)}")
+            raise _UnverifiedError(f"the scenario passed but depends on {counted(outcome.assumptions)}")
 
     def _compared(self, outcome: Outcome) -> Iterator[tuple[str, object]]:
         """Yield user properties for the result of a comparison and, if it passed, for its remarks."""
@@ -169,14 +169,14 @@ class ScenarioItem(pytest.Item):
             if outcome.comparison.passes and (told := comparison.lines(outcome.comparison)):
                 yield REMARK, f"{told[0]}; {told[-1]}" if len(told) > 1 else told[0]
 
-    def _raise_if_parted(self, outcome: Outcome) -> None:
+    def _raise_if_diverged(self, outcome: Outcome) -> None:
         other = outcome.other
         if other is not None and other.error is not None:
             if isinstance(other.error, HostError) and not self.config.getoption("--harness-require"):
                 pytest.skip(str(other.error))
             raise other.error
         if other is not None and other.interrupted:
-            raise LabError("the run to compare with was interrupted")
+            raise LabError("the comparison run was interrupted")
         if outcome.comparison is None or outcome.comparison.passes:
             return
         if outcome.comparison.agreement is Agreement.INCONCLUSIVE:

@@ -43,7 +43,7 @@ class Runner:
         self._jobs: int | None = config.getoption("--harness-jobs")
         worker: dict[str, Any] | None = getattr(config, "workerinput", None)
         if worker is not None:
-            # The xdist workers share this machine, and each has a separate pool.
+            # The xdist workers share this host, and each has a separate pool.
             self._jobs = max(1, (self._jobs or places()) // int(worker["workercount"]))
         self._runs = Runs(jobs=self._jobs)
         self._keys: dict[str, str] = {}
@@ -75,6 +75,6 @@ def _measured(config: pytest.Config) -> Measured | None:
     file: Path | None = config.getoption("--harness-durations")
     if file is None:
         return None
-    from multicast_harness.workflows.sharding.durations import Measured  # noqa: PLC0415  only where somebody asks
+    from multicast_harness.workflows.sharding.durations import Measured  # noqa: PLC0415  needed only with this option
 
     return Measured(file)

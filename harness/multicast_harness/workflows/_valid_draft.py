@@ -57,7 +57,7 @@ def valid_draft(draft: Draft, configurations: Sequence[Configuration]) -> ValidD
     errors = []
     for path, item in zip(paths, problems, strict=True):
         file, line = locate(draft, path, configurations, item.message)
-        message = f"no valid scenario can be made of this input: {item.message}"
+        message = f"cannot create a valid scenario from this input: {item.message}"
         errors.append(Problem(file=Path(file), line=line or 1, column=1, message=message))
     raise ScenarioError(tuple(errors))
 

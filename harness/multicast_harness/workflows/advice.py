@@ -26,11 +26,11 @@ from multicast_harness.workflows.fix.search import changed, search
 from multicast_harness.workflows.rollout.formatting import told, until_then
 from multicast_harness.workflows.rollout.transition import forecast, ways
 
-_WITHIN_S = 20.0
+_SEARCH_TIMEOUT_S = 20.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Cure:
+class _Remedy:
     """The plan of a fixed network, and the configuration commands that apply the fix."""
 
     plan: Plan
@@ -50,17 +50,17 @@ def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
     """
     file = _source(outcome)
     variant = file.variant(outcome.plan.variant)
-    cure = _own(file, variant) or _searched(file, variant)
-    if cure is None:
+    remedy = _declared_fix(file, variant) or _searched_fix(file, variant)
+    if remedy is None:
         return None
-    steps = [step for part in cure.parts for one in part.steps.steps for step in (one, *one.others)]
+    steps = [step for part in remedy.parts for one in part.steps.steps for step in (one, *one.others)]
     advice = Advice(
-        devices=tuple(map(_device, cure.parts)),
+        devices=tuple(map(_device, remedy.parts)),
         until_then=tuple(until_then(forecast(variant))),
-        meanwhile=tuple(line.strip() for line in told(ways(variant, cure.plan))),
+        meanwhile=tuple(line.strip() for line in told(ways(variant, remedy.plan))),
         names={name: meaning for step in steps for name, meaning in step.names.items()},
     )
-    return advice, cure.plan
+    return advice, remedy.plan
 
 
 def _source(outcome: Outcome) -> LoadedFile:
@@ -74,37 +74,37 @@ def _source(outcome: Outcome) -> LoadedFile:
         return load(outcome.plan.file)
 
 
-def _own(file: LoadedFile, variant: LoadedVariant) -> _Cure | None:
+def _declared_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
     """Return the file's own fix for this variant, preferring one with complete and verified commands."""
     found = [
-        cure
+        remedy
         for one in file.variants
-        if one.role is VariantRole.FIX and (cure := _between(variant, one)) is not None
+        if one.role is VariantRole.FIX and (remedy := _remedy_from(variant, one)) is not None
     ]
-    return min(found, key=lambda cure: cure.doubts, default=None)
+    return min(found, key=lambda remedy: remedy.doubts, default=None)
 
 
-def _between(variant: LoadedVariant, fix: LoadedVariant) -> _Cure | None:
+def _remedy_from(variant: LoadedVariant, fix: LoadedVariant) -> _Remedy | None:
     try:
         parts = lines_between(variant.scenario, fix.scenario)
     except KeyError:  # the fix has different devices, and commands cannot add a device
         return None
     plan = build(fix)
-    return _Cure(plan=plan, parts=parts) if parts and _heals(plan) else None
+    return _Remedy(plan=plan, parts=parts) if parts and _passes(plan) else None
 
 
-def _heals(plan: Plan) -> bool:
+def _passes(plan: Plan) -> bool:
     return predict(plan).outcome.status is Status.PASSED
 
 
-def _searched(file: LoadedFile, variant: LoadedVariant) -> _Cure | None:
+def _searched_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
     expect = next((one for one in file.variants if one.role is VariantRole.FIX), None)
     if expect is None and variant.role is VariantRole.FAULT:
         return None  # the variant expects the fault itself
-    found = search(variant, build(variant), expect=expect, within_s=_WITHIN_S)
+    found = search(variant, build(variant), expect=expect, within_s=_SEARCH_TIMEOUT_S)
     for fix in found.fixes[:1]:
         after = changed(variant, fix.moves, expect)
-        return _Cure(plan=fix.plan, parts=lines_between(variant.scenario, after.scenario))
+        return _Remedy(plan=fix.plan, parts=lines_between(variant.scenario, after.scenario))
     return None
 
 

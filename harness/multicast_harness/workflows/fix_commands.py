@@ -27,7 +27,7 @@ from multicast_harness.workflows.fix.search import Fix, Found, changed, is_healt
 from multicast_harness.workflows.rollout.formatting import lost, told, until_then
 from multicast_harness.workflows.rollout.transition import Precaution, Way, best, forecast, ways
 
-_MOST_COMPARED = 50
+_MAX_COMPARED = 50
 """Commands are looked up only for this many of the lowest-risk fixes, since users read no further."""
 
 
@@ -47,7 +47,7 @@ class Lines:
 
     def verified_first(self, found: Found) -> Found:
         """Reorder the fixes so that, at equal risk, fixes with verified commands come first."""
-        head, rest = found.fixes[:_MOST_COMPARED], found.fixes[_MOST_COMPARED:]
+        head, rest = found.fixes[:_MAX_COMPARED], found.fixes[_MAX_COMPARED:]
         ranked = sorted(head, key=lambda fix: (fix.risk, not self._is_verified(fix)))
         return replace(found, fixes=(*ranked, *rest))
 
@@ -61,11 +61,11 @@ class Lines:
         way = best(found)
         yield ""
         if not parts:
-            yield "The first is no setting of a device, but of the program that sends."
+            yield "Fix 1 changes a setting of the sending application, so there are no device commands."
         else:
-            yield "What to type for the first:"
+            yield "Configuration commands for fix 1:"
             if way is not None and way.first:
-                yield from _first(way, prepared[way.first], found[0])
+                yield from _precaution_lines(way, prepared[way.first], found[0])
             if not _has_bridges(fix.plan):
                 newer = Precaution.VERSION_3 in prepared
                 yield from caution(parts, self.plan, fix.plan, version_3_heals=newer)
@@ -79,7 +79,7 @@ class Lines:
         """Return the applicable precautions with their commands."""
         newer = version_3(parts)
         found = {
-            Precaution.VERSION_3: newer if newer and self._heals_with_version_3(fix) else None,
+            Precaution.VERSION_3: newer if newer and self._works_with_version_3(fix) else None,
             Precaution.BRIDGES_OFF: bridges_off() if _has_bridges(fix.plan) else None,
             Precaution.FAST_ANSWERS: fast_answers(parts),
         }
@@ -92,9 +92,9 @@ class Lines:
     def _is_verified(self, fix: Fix) -> bool:
         return all(part.steps.is_verified for part in self._parts(fix))
 
-    def _heals_with_version_3(self, fix: Fix) -> bool:
+    def _works_with_version_3(self, fix: Fix) -> bool:
         """Return whether the fix still works if its queriers use IGMPv3."""
-        moves = tuple(_asking_with_version_3(move) for move in fix.moves)
+        moves = tuple(_with_version_3_queriers(move) for move in fix.moves)
         try:
             plan = build(changed(self.variant, moves, self.expect))
         except HarnessError:
@@ -102,15 +102,15 @@ class Lines:
         return is_healthy(plan, self.by)
 
 
-def _first(way: Way, prepared: Prepared, plain: Way) -> Iterator[str]:
+def _precaution_lines(way: Way, prepared: Prepared, plain: Way) -> Iterator[str]:
     """Yield the precaution to take before the change, and the loss with and without it."""
     yield f"Do this first: {way.first}{'' if prepared.verified else ' (unverified)'}"
     yield from (f"       {line}" for line in prepared.lines)
     if way.first is Precaution.FAST_ANSWERS:
-        yield "     and when all hear each other, take it back:"
+        yield "     undo this step once all nodes receive from each other:"
         yield from (f"       {line}" for line in prepared.undo)
-    yield f"     with it: {lost(way)}"
-    yield f"     without it: {lost(plain)}"
+    yield f"     with this step: {lost(way)}"
+    yield f"     without this step: {lost(plain)}"
     yield ""
 
 
@@ -118,7 +118,7 @@ def _has_bridges(plan: Plan) -> bool:
     return any(one.platform is DataPlane.LINUX_BRIDGE and not one.is_bond for one in plan.switches)
 
 
-def _asking_with_version_3(move: Move) -> Move:
+def _with_version_3_queriers(move: Move) -> Move:
     return replace(move, changes=tuple(map(_with_version_3, move.changes)))
 
 

@@ -113,7 +113,7 @@ def test_a_stored_run_keeps_its_assumptions_after_the_file_is_gone(mcast):
 
 def test_fix_lists_them_directly_below_its_conclusion(mcast):
     told = mcast("fix", "--no-lab", BROKEN)
-    assert "heals it" in told.out.splitlines()[0]
+    assert "found a fix" in told.out.splitlines()[0]
     assert told.out.splitlines()[2].strip() == LINE
     data = json.loads(mcast("fix", "--no-lab", BROKEN, "--json").out)
     assert (data["status"], data["assumptions"], data["lab"]) == ("fix-found", [ACL], None)

@@ -101,7 +101,7 @@ def test_a_failed_write_keeps_the_earlier_output(project, mcast, suffix):
         text=True,
         check=False,
     )
-    assert f"output{suffix} cannot be written: File too large; fix: make room" in done.stderr
+    assert f"output{suffix} cannot be written: File too large; fix: free some disk space" in done.stderr
     assert "--folder" not in done.stderr
     assert done.returncode in {ExitCode.BAD_INPUT, ExitCode.HOST_CANNOT}
     assert contents(project) == before

@@ -26,7 +26,10 @@ def test_a_shipped_scenario_is_found_from_any_folder(
     told = mcast("predict", f"{SHIPPED}::as-shipped")
 
     assert told.code is ExitCode.PASSED
-    assert f"{SHIPPED} does not exist here; using the shipped one: {ROOT / SHIPPED}\n" in told.err
+    assert (
+        f"{SHIPPED} does not exist in the current folder; using the bundled copy: {ROOT / SHIPPED}\n"
+        in told.err
+    )
 
 
 def test_a_file_that_is_here_goes_first(mcast: Mcast, scenario: Scenario, tmp_path: Path) -> None:

@@ -78,10 +78,10 @@ class Report:
         if self.unverified:
             count = len(self.unverified)
             changes = "1 change was" if count == 1 else f"{count} changes were"
-            example = shlex.quote(location(self.unverified[0])) if count == 1 else "FILE:LINE for each"
-            return f"UNVERIFIED: {changes} not evaluated; after a review, use --accept {example}"
+            example = shlex.quote(location(self.unverified[0])) if count == 1 else "FILE:LINE for each change"
+            return f"UNVERIFIED: {changes} not evaluated; review and then accept with --accept {example}"
         if self.exit_code is ExitCode.UNVERIFIED:
-            return "UNVERIFIED: no traffic is lost, but the result rests on assumptions and --strict is set"
+            return "UNVERIFIED: no traffic is lost, but the result depends on assumptions and --strict is set"
         if self.result.comparisons:
             return "PASSED: no host loses traffic that it receives today"
         qualifier = "other change" if self.accepted else "change"
@@ -103,7 +103,7 @@ def _listing(title: str, items: Sequence[Unverified], *, show_all: bool) -> Iter
         if following is None or following.reason != item.reason:
             yield f"      {item.reason}"
     if len(shown) < len(items):
-        yield f"  and {len(items) - len(shown)} more; --all lists them"
+        yield f"  and {len(items) - len(shown)} more; use --all to list them"
 
 
 def _vlans(numbers: Sequence[int]) -> str:
@@ -121,7 +121,7 @@ def _comparison_lines(comparison: Comparison) -> Iterator[str]:
             yield from (f"  {line}" for line in _difference_lines(difference))
     if same:
         switches = same[0] if len(same) == 1 else f"any of {len(same)} switches"
-        yield f"  after a restart of {switches}: the same"
+        yield f"  after a restart of {switches}: no difference"
     if not comparison.worse or any(way.gaps for way in comparison.transition):
         yield from (f"  {line}" for line in told(comparison.transition))
 

@@ -44,8 +44,11 @@ def command(file: str, only: str, platform: str | None, wants_json: bool) -> Exi
         network = variant.scenario.network
         names = switch_names(network)
         if only and only not in names:
-            there = ", ".join(names) or "none"
-            message = f"{only!r} is no switch of {variant.name}{closest(only, names)}; there are: {there}"
+            available = ", ".join(names) or "none"
+            message = (
+                f"variant {variant.name} has no switch {only!r}{closest(only, names)} (available switches: "
+                f"{available})"
+            )
             raise click.BadParameter(message, param_hint="--switch")
         found[variant.name] = emitted(network, only, platform or "")
     if wants_json:

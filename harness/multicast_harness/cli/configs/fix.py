@@ -33,10 +33,10 @@ from multicast_harness.workflows.fix.candidates import Move, Risk
 from multicast_harness.workflows.fix.search import Fix, Found, is_healthy, search
 from multicast_harness.workflows.fix_commands import Lines
 
-_MOST_SHOWN = 5
-_MOST_WRITTEN = 400
-_AT_EACH_END = 150
-_PATIENCE_S = 1.0
+_MAX_SHOWN = 5
+_MAX_VALUE_LENGTH = 400
+_EXCERPT_LENGTH = 150
+_SLOW_SEARCH_S = 1.0
 _RATINGS = {Risk.NONE: "recommended", Risk.SOME: "possible", Risk.MUCH: "not recommended"}
 
 _EXAMPLES = """Search for changes that fix a network that fails its expectations.
@@ -113,7 +113,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
             )
             result = _fix(lines, within_s, output)
         if not no_lab and result.found is not None and result.found.fixes:
-            proof = _proof(backend, result.plan, result.found.fixes[0])
+            proof = _verify_in_lab(backend, result.plan, result.found.fixes[0])
             output.conclusion(f"in a lab: {proof}", proof.assumptions)
             result = replace(result, proof=proof)
         results.append(result)
@@ -136,7 +136,7 @@ class _Output:
 
     def conclusion(self, text: str, assumptions: tuple[Assumption, ...]) -> None:
         """Print a conclusion, and below it the assumptions that limit it."""
-        heading = f"this conclusion rests on {counted(assumptions)}:"
+        heading = f"this conclusion depends on {counted(assumptions)}:"
         below = block(assumptions, show_all=self.all_assumptions, heading=heading)
         self.lines((text, *(f"    {line}" for line in below)))
 
@@ -146,11 +146,11 @@ def _fix(lines: Lines, within_s: float, output: _Output) -> FixResult:
     plan = lines.plan
     if lines.expect is None and is_healthy(plan, lines.by):
         assumptions = _assumptions(lines.by, plan)
-        output.conclusion(f"{plan.name} keeps all its expectations: there is nothing to fix", assumptions)
+        output.conclusion(f"{plan.name} meets all its expectations; there is nothing to fix", assumptions)
         return FixResult(plan=plan, assumptions=assumptions)
     began_s = time.monotonic()
     found = lines.verified_first(_search(lines, within_s))
-    conclusion, *candidates = _found(plan, found, time.monotonic() - began_s)
+    conclusion, *candidates = _result_lines(plan, found, time.monotonic() - began_s)
     assumptions = _assumptions(lines.by, plan, *(fix.plan for fix in found.fixes[:1]))
     if found.fixes:
         assumptions += tuple(unproven_effects(lines.variant, plan, found.fixes[0].plan))
@@ -175,22 +175,22 @@ def _assumptions(campaign: Campaign, *plans: Plan) -> tuple[Assumption, ...]:
 def _search(lines: Lines, within_s: float) -> Found:
     """Search for fixes while showing progress."""
     line: ProgressLine | None = None
-    began_s, is_told = time.monotonic(), False
+    began_s, is_reported = time.monotonic(), False
 
-    def told(size: int, number: int, of: int) -> None:
+    def on_progress(size: int, number: int, of: int) -> None:
         nonlocal line
         if line is None or number == 0:
             line = ProgressLine(sys.stderr, of)
-        line.reach(number, f"{size} at once" if size > 1 else "one change at a time")
+        line.reach(number, f"sets of {size} changes" if size > 1 else "single changes")
 
-    def healed(fix: Fix) -> None:
+    def on_fix(fix: Fix) -> None:
         """Report the first fix immediately if the search is slow."""
-        nonlocal is_told
-        if line is not None and not is_told and time.monotonic() - began_s > _PATIENCE_S:
+        nonlocal is_reported
+        if line is not None and not is_reported and time.monotonic() - began_s > _SLOW_SEARCH_S:
             line.clear()
             what = " and ".join(move.text for move in fix.moves)
-            click.echo(f"{what}: heals it; now the other changes are judged", err=True)
-        is_told = True
+            click.echo(f"found a fix: {what}; evaluating the remaining candidates", err=True)
+        is_reported = True
 
     found = search(
         lines.variant,
@@ -198,38 +198,44 @@ def _search(lines: Lines, within_s: float) -> Found:
         expect=lines.expect,
         by=lines.by,
         within_s=within_s,
-        told=told,
-        healed=healed,
+        told=on_progress,
+        healed=on_fix,
     )
     if line is not None:
         line.clear()
     return found
 
 
-def _found(plan: Plan, found: Found, took_s: float) -> Iterator[str]:
-    tried = f"{found.judged} changes were judged in {took_s:.1f} s"
+def _result_lines(plan: Plan, found: Found, took_s: float) -> Iterator[str]:
+    tried = f"evaluated {found.judged} candidate{'' if found.judged == 1 else 's'} in {took_s:.1f} s"
     if not found.fixes:
-        more = "" if found.is_complete else ": there was no time for all, --within gives more"
-        yield f"{plan.name}: no set of up to {found.size} changes heals it ({tried}{more})"
+        more = (
+            ""
+            if found.is_complete
+            else "; the search reached its time limit, which you can raise with --within"
+        )
+        yield f"{plan.name}: found no fix with up to {found.size} changes ({tried}{more})"
         return
     size = (
-        "one change heals it" if found.size == 1 else f"{found.size} changes together heal it, and no fewer"
+        "found a fix that needs one change"
+        if found.size == 1
+        else f"the smallest fix needs {found.size} changes"
     )
     yield f"{plan.name}: {size} ({tried})"
-    for number, fix in enumerate(found.fixes[:_MOST_SHOWN], 1):
+    for number, fix in enumerate(found.fixes[:_MAX_SHOWN], 1):
         yield f"{number}. {' and '.join(move.text for move in fix.moves)}: {_rating(fix)}"
         for move in fix.moves:
-            yield from (f"     {line}" for line in _written(move))
-    if (rest := len(found.fixes) - _MOST_SHOWN) > 0:
+            yield from (f"     {line}" for line in _change_lines(move))
+    if (rest := len(found.fixes) - _MAX_SHOWN) > 0:
         yield f"and {rest} more"
 
 
 def _rating(fix: Fix) -> str:
     worst = max(fix.moves, key=lambda move: move.risk)
-    return _RATINGS[worst.risk] + (f", since {worst.about}" if worst.about else "")
+    return _RATINGS[worst.risk] + (f", because {worst.about}" if worst.about else "")
 
 
-def _written(move: Move) -> Iterator[str]:
+def _change_lines(move: Move) -> Iterator[str]:
     """Yield a change in scenario file syntax.
 
     Long values, such as firewall rules, are shortened to their start and end and are printed only once.
@@ -237,14 +243,14 @@ def _written(move: Move) -> Iterator[str]:
     seen: set[str] = set()
     for place, value in move.changes:
         shown = value
-        if len(value) > _MOST_WRITTEN:
-            ends = f"{value[:_AT_EACH_END]} ... {value[-_AT_EACH_END:]}"
-            shown = "the same" if value in seen else ends
+        if len(value) > _MAX_VALUE_LENGTH:
+            ends = f"{value[:_EXCERPT_LENGTH]} ... {value[-_EXCERPT_LENGTH:]}"
+            shown = "(same as above)" if value in seen else ends
         seen.add(value)
         yield f"{'.'.join(map(str, place))}: {shown}"
 
 
-def _proof(backend: str | None, plan: Plan, fix: Fix) -> LabProof:
+def _verify_in_lab(backend: str | None, plan: Plan, fix: Fix) -> LabProof:
     """Run the network in labs, before and after the fix."""
     try:
         backend = backend or backends.first_able()
@@ -255,10 +261,10 @@ def _proof(backend: str | None, plan: Plan, fix: Fix) -> LabProof:
         pool.submit("after", RunRequest(plan=fix.plan, backend=backend, suffix="-after"))
         before, after = pool.wait("before"), pool.wait("after")
     assumptions = tuple(dict.fromkeys((*before.assumptions, *after.assumptions)))
-    return LabProof(before=_ended(before), after=_ended(after), assumptions=assumptions)
+    return LabProof(before=_status_text(before), after=_status_text(after), assumptions=assumptions)
 
 
-def _ended(outcome: Outcome) -> str:
+def _status_text(outcome: Outcome) -> str:
     if outcome.error is not None:
         return f"not run: {outcome.error}"
     return "interrupted" if outcome.status is None else outcome.status.value

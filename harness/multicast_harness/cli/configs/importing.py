@@ -45,7 +45,7 @@ from multicast_harness.scenario.loader import SUFFIX
 from multicast_harness.scenario.source.decoding import decode
 from multicast_harness.workflows._valid_draft import problems_of, valid_draft
 
-_JSON = Kind(name="JSON output of mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
+_JSON = Kind(name="JSON file from mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
 _BYTE_ORDER_MARKS = {
     codecs.BOM_UTF8: "utf-8",
     codecs.BOM_UTF32_LE: "utf-32-le",
@@ -54,7 +54,7 @@ _BYTE_ORDER_MARKS = {
     codecs.BOM_UTF16_BE: "utf-16-be",
 }
 _PLATFORMS = [one.name for one in PLATFORMS]
-_FATES = {fate.name.lower().replace("_", "-"): fate for fate in Fate}
+_LINE_STATUSES = {fate.name.lower().replace("_", "-"): fate for fate in Fate}
 
 _EXAMPLES = """Create a scenario from switch and cluster configurations.
 
@@ -97,7 +97,10 @@ Examples:
     help="Platform of the configurations. Overrides automatic detection.",
 )
 @click.option(
-    "--lines", "fate", type=click.Choice(list(_FATES)), help="List the input lines that have this status."
+    "--lines",
+    "fate",
+    type=click.Choice(list(_LINE_STATUSES)),
+    help="List the input lines that have this status.",
 )
 @click.option("--json", "wants_json", is_flag=True, help="Print the parsed device configurations as JSON.")
 def command(
@@ -117,7 +120,8 @@ def command(
         check_output(output, _JSON if wants_json else None, inputs=inputs, option="-o")
         if not names:
             raise click.BadParameter(
-                f"{output} is the output; name the configurations too", param_hint="FILE"
+                f"{output} is the output file; specify at least one configuration file to import",
+                param_hint="FILE",
             )
         files = tuple(names)
     found = _read_inputs(files, platform or "")
@@ -125,17 +129,19 @@ def command(
         _write_json(found, output, vlan)
     elif fate is not None:
         for configuration in found.devices:
-            for number, text, note in _quoted(configuration, _FATES[fate]):
+            for number, text, note in _quoted(configuration, _LINE_STATUSES[fate]):
                 click.echo(
                     f"{configuration.ledger.source}:{number}: {text}" + (f"  ({note})" if note else "")
                 )
     elif found.devices:
         _write(found, output, vlan)
     if found.pasted:
-        message = "outputs, and no configurations; mcast read finds the causes that they show"
+        message = "found command output but no configuration; use mcast read to diagnose it"
         click.echo(f"{', '.join(found.pasted)}: {message}", err=True)
     for name in found.unknown:
-        click.echo(f"{name}: no known configuration; --platform says whose it is", err=True)
+        click.echo(
+            f"{name}: configuration format not recognised; use --platform to specify the platform", err=True
+        )
     return ExitCode.BAD_INPUT if found.unknown or not found.devices else ExitCode.PASSED
 
 
@@ -172,7 +178,11 @@ def _draft(found: Given, vlan: int | None, before: str = "") -> Draft:
     if vlan is None and drafted.why_vlan.startswith("a guess") and len(chosen) == 1 and not chosen & expected:
         return _draft(found, chosen.pop(), before)  # the user has corrected the guess
     unread = (
-        Assumption(kind=AssumptionKind.NOT_PARSED, file=name, reason="this file is not a known configuration")
+        Assumption(
+            kind=AssumptionKind.NOT_PARSED,
+            file=name,
+            reason="this file is not in a recognised configuration format",
+        )
         for name in found.unknown
     )
     return replace(drafted, assumptions=(*drafted.assumptions, *unread))
@@ -182,7 +192,7 @@ def _write(found: Given, output: Path | None, vlan: int | None) -> None:
     """Print a new scenario, write it, or update an existing one. Raises HostError and ScenarioError."""
     before, mark = _existing(output)
     valid = valid_draft(_draft(found, vlan, before), found.devices)
-    counts = [_counted(configuration) for configuration in found.devices]
+    counts = [_line_summary(configuration) for configuration in found.devices]
     text = scenario_text(valid.draft, counts, max_speed=valid.speed)
     if output is None:
         click.echo(text, nl=False)
@@ -194,7 +204,7 @@ def _write(found: Given, output: Path | None, vlan: int | None) -> None:
     write_output(output, mark + text.encode(_BYTE_ORDER_MARKS.get(mark, "utf-8")), option="-o")
     if assumptions := list(summarize(_assumptions_in(text))):
         notes += [f"assumptions (listed at the end of {output}):", *(f"  {line}" for line in assumptions)]
-    for line in (*counts, *notes, f"{output}: {status}; mcast predict {shlex.quote(str(output))}"):
+    for line in (*counts, *notes, f"{output}: {status}; next step: mcast predict {shlex.quote(str(output))}"):
         click.echo(line, err=is_stream(output))
 
 
@@ -208,7 +218,7 @@ def _existing(output: Path | None) -> tuple[str, bytes]:
         reason = (
             "this file is not a readable scenario and was left unchanged; correct it, or use another name"
         )
-        raise _refusal(output, reason, error.problems) from error
+        raise _unchanged_error(output, reason, error.problems) from error
     data = output.read_bytes()
     return decode(data), next((mark for mark in _BYTE_ORDER_MARKS if data.startswith(mark)), b"")
 
@@ -223,28 +233,31 @@ def _reimport(found: Given, drafted: Draft, before: str, output: Path) -> tuple[
             "this file was left unchanged, because it would have the following errors after the import; "
             "correct them, or use another name"
         )
-        raise _refusal(output, reason, problems)
+        raise _unchanged_error(output, reason, problems)
     notes = list(update.changes)
     if lines := list(missing(before, drafted)):
-        notes += [f"new, and yours to write into {output}:", *lines]
+        notes += [f"the following entries are new; add them to {output} manually:", *lines]
     for difference in update.differences:
         click.echo(f"warning: {difference}", err=True)
     if not update.differences:
-        return update.text, notes, "its switches are up to date"
-    return update.text, notes, "updated, but parts of it differ from the input"
+        return update.text, notes, "the switches are up to date"
+    return update.text, notes, "updated, but parts of the scenario still differ from the imported files"
 
 
-def _refusal(output: Path, reason: str, problems: tuple[Problem, ...]) -> ScenarioError:
+def _unchanged_error(output: Path, reason: str, problems: tuple[Problem, ...]) -> ScenarioError:
     """Return an error whose first line is the reason for which a file was not changed."""
     error = ScenarioError(problems)
     error.args = (f"{output}: {reason}\n{error}",)
     return error
 
 
-def _counted(one: Configuration) -> str:
-    counts = one.ledger.counts()
+def _line_summary(configuration: Configuration) -> str:
+    counts = configuration.ledger.counts()
     parts = ", ".join(f"{count} {fate.value}" for fate, count in counts.items())
-    return f"{one.ledger.source}: {one.platform.title}, {sum(counts.values())} lines: {parts}"
+    return (
+        f"{configuration.ledger.source}: {configuration.platform.title}, "
+        f"{sum(counts.values())} lines: {parts}"
+    )
 
 
 def _write_json(found: Given, output: Path | None, vlan: int | None) -> None:

@@ -47,7 +47,10 @@ def command(lab: str | None, place: str, write: str | None, count: int | None) -
     device, port, namespaces = client.look(chosen(lab), place)
     act = partial(capturing.capture_for_user, device, port, count, pcap=write is not None)
     if write == "-" and sys.stdout.isatty():
-        raise click.BadParameter("a capture is nothing to read: pipe it into a program", param_hint="--write")
+        raise click.BadParameter(
+            "cannot write binary capture data to a terminal; pipe it into a program or specify a file",
+            param_hint="--write",
+        )
     if write is None or write == "-":
         raise SystemExit(local_exec.run(namespaces, act))
     raise SystemExit(_capture_to(Path(write), partial(local_exec.run, namespaces, act)))

@@ -16,7 +16,7 @@ def command(lab: str | None, every: bool) -> ExitCode:
     """Stop a persistent lab and every program running in it."""
     names = addresses.names() if every else (chosen(lab),)
     if not names:
-        click.echo("no lab is kept", err=True)
+        click.echo("no persistent labs are running", err=True)
     for name in names:
         client.end(name)
         click.echo(f"{name} is down")

@@ -28,6 +28,8 @@ def command(lab: str | None, node: str, argv: tuple[str, ...]) -> None:
     """Run a program and exit with its status."""
     argv = argv[1:] if argv[0] == "--" else argv
     if not argv:
-        raise click.UsageError(f"name the program to run: mcast exec {node} -- ip addr")
+        raise click.UsageError(
+            f"no command given; specify the program to run, for example: mcast exec {node} -- ip addr"
+        )
     _, namespaces = client.enter(chosen(lab), node)
     raise SystemExit(local_exec.run(namespaces, local_exec.program(argv, environment())))

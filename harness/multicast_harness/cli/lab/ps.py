@@ -32,7 +32,7 @@ def command(wants_json: bool) -> ExitCode:
         for row in rows:
             click.echo("  ".join(f"{text:{width}}" for text, width in zip(row, widths, strict=True)).rstrip())
     else:
-        click.echo("no lab is kept; begin one with: mcast up FILE", err=True)
+        click.echo("no persistent labs are running; start one with: mcast up FILE", err=True)
     return ExitCode.PASSED
 
 

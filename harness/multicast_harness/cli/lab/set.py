@@ -32,13 +32,15 @@ def command(lab: str | None, steps: tuple[str, ...]) -> ExitCode:
     name = chosen(lab)
     if not steps:
         timeline = client.ask(name, "steps").said["timeline"]
-        click.echo(f"timeline:\n{timeline}" if timeline else "nothing was changed yet", nl=not timeline)
+        click.echo(
+            f"timeline:\n{timeline}" if timeline else "no changes have been applied yet", nl=not timeline
+        )
         return ExitCode.PASSED
-    said = client.ask(name, "change", steps=steps).said
-    for text in said["done"]:
+    reply = client.ask(name, "change", steps=steps).said
+    for text in reply["done"]:
         click.echo(text)
-    for action in said["later"]:
+    for action in reply["later"]:
         click.echo(f"in {seconds(action['in_s'])}: {action['text']}")
-    for text in said["warnings"]:
+    for text in reply["warnings"]:
         click.echo(f"warning: {text}", err=True)
     return ExitCode.PASSED

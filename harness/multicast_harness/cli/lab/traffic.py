@@ -48,13 +48,17 @@ def command(lab: str | None, act: str, streams: tuple[str, ...]) -> ExitCode:
             for line in grid.lines(_matrix(stream), str):
                 click.echo(f"  {line}".rstrip())
         for switch, ports in stream["members"].items():
-            click.echo(f"  {switch} knows {f'members at {listed(ports)}' if ports else 'no member'}")
+            click.echo(f"  {switch} has {f'members on {listed(ports)}' if ports else 'no members'}")
     return ExitCode.PASSED
 
 
 def _head(stream: dict[str, Any]) -> str:
-    to = f"{stream['group']} port {stream['port']}" if stream["cast"] == "multicast" else "each by unicast"
-    state = f"one every {seconds(stream['period_s'])}" if stream["runs"] else "not sent"
+    to = (
+        f"{stream['group']} port {stream['port']}"
+        if stream["cast"] == "multicast"
+        else "each receiver by unicast"
+    )
+    state = f"one datagram every {seconds(stream['period_s'])}" if stream["runs"] else "not running"
     return f"{stream['name']} to {to}: {state}"
 
 

@@ -54,10 +54,12 @@ def command(
     """Build a lab and print usage hints."""
     check_backend(backend)
     if name is not None and addresses.as_name(name) != name:
-        raise click.BadParameter("use letters, digits, -, _ and dots", param_hint="--name")
+        raise click.BadParameter(
+            "a lab name may contain only letters, digits, hyphens, underscores and dots", param_hint="--name"
+        )
     variant = _only(variants((file,), ()))
     scenario = LiveScenario(variant=variant, at_rest=True)
-    plan = _with_cables(scenario.plan(), variant, delays=delays)
+    plan = _with_delay_relays(scenario.plan(), variant, delays=delays)
     if speed is not None:
         plan = replace(plan, speed=speed)
     request = LabRequest(
@@ -73,9 +75,9 @@ def command(
         lab = begin(request, line.listen)
     finally:
         line.clear()
-    click.echo(_told(lab.name, plan, variant))
+    click.echo(_summary(lab.name, plan, variant))
     if attached:
-        click.echo("Ctrl-C ends the lab.", err=True)
+        click.echo("Press Ctrl-C to stop the lab.", err=True)
         lab.wait()
     return ExitCode.PASSED
 
@@ -83,11 +85,11 @@ def command(
 def _only(found: tuple[LoadedVariant, ...]) -> LoadedVariant:
     if len(found) != 1:
         known = listed(f"{one.file}::{one.name}" for one in found)
-        raise click.UsageError(f"a lab is of one variant; name one of: {known}")
+        raise click.UsageError(f"a lab can run only one variant; specify one of: {known}")
     return found[0]
 
 
-def _with_cables(plan: Plan, variant: LoadedVariant, *, delays: bool) -> Plan:
+def _with_delay_relays(plan: Plan, variant: LoadedVariant, *, delays: bool) -> Plan:
     """Return the plan with delay relays on all links, or only on those that the scenario's
     timeline delays.
     """
@@ -97,18 +99,20 @@ def _with_cables(plan: Plan, variant: LoadedVariant, *, delays: bool) -> Plan:
     return replace(plan, relayed=whole.relayed)
 
 
-def _told(lab: str, plan: Plan, variant: LoadedVariant) -> str:
+def _summary(lab: str, plan: Plan, variant: LoadedVariant) -> str:
     """Return a summary of the lab, suggested commands, and the scenario's timeline steps."""
     nodes = tuple(host.name for host in plan.nodes if not host.node)
     switches = tuple(dict.fromkeys(switch.chassis for switch in plan.switches if not switch.is_bond))
-    lines = [f"{lab} is up: {listed(nodes)} at {listed(switches)}", ways_in(lab, nodes)]
+    lines = [f"{lab} is up: {listed(nodes)} on {listed(switches)}", ways_in(lab, nodes)]
     steps = [variant.text(("timeline", number), leave_out=frozenset({"at", "name"}))
              for number in range(len(variant.scenario.timeline))]  # fmt: skip
     if steps:
         lines += [
-            "the scenario's own steps:",
+            "to apply the scenario's timeline steps, run:",
             *(f"  mcast set {shlex.quote(step)}" for step in dict.fromkeys(steps)),
         ]
     if plan.speed != 1:
-        lines.append(f"1 s here is {plan.speed:g} s of the network; --speed 1 is for programs of your own")
+        lines.append(
+            f"lab time runs at {plan.speed:g} times real time; use --speed 1 to test your own programs"
+        )
     return "\n".join(lines)

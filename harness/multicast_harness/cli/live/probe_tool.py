@@ -13,12 +13,12 @@ from multicast_harness.errors import ExitCode
 def probe_tool(name: str) -> click.Command:
     """Return a command that delegates to the named tool."""
 
-    def hand_over(words: tuple[str, ...]) -> ExitCode:
+    def run_tool(words: tuple[str, ...]) -> ExitCode:
         return ExitCode(import_module(TOOLS[name]).main(words))
 
     return click.Command(
         name,
-        callback=hand_over,
+        callback=run_tool,
         params=[click.Argument(["words"], nargs=-1, type=click.UNPROCESSED)],
         add_help_option=False,
         context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False},

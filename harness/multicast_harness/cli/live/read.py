@@ -31,9 +31,9 @@ from multicast_harness.scenario.source.decoding import decode
 
 _STDIN = "-"
 _WIDTH = 108
-_MOST_FACTS = 12
-_MOST_CAUSES = 5
-_MOST_BYTES = 100_000_000
+_MAX_FACTS = 12
+_MAX_CAUSES = 5
+_MAX_BYTES = 100_000_000
 """Longer inputs are rejected because parsing them would take minutes."""
 _MAX_UNEXPLAINED = 10
 _MAX_QUOTE = 200
@@ -100,7 +100,9 @@ def command(files: tuple[str, ...], wants_json: bool, wants_all: bool) -> ExitCo
         for line in _lines(result, wants_all=wants_all):
             click.echo(line)
     if result.exit_code is ExitCode.BAD_INPUT:
-        click.echo("nothing was recognised; mcast read --help lists the outputs that can be read", err=True)
+        click.echo(
+            "nothing was recognised in the input; see mcast read --help for the supported formats", err=True
+        )
     return result.exit_code
 
 
@@ -141,7 +143,7 @@ def _redacted(source: str, text: str, quoted: Container[tuple[str, int]]) -> lis
 
 
 def _quote(gap: Gap, quotes: Mapping[str, Sequence[str]]) -> Assumption:
-    assert gap.at is not None, "facts from a text have a line"
+    assert gap.at is not None, "a fact parsed from text must have a line number"
     return Assumption(
         kind=AssumptionKind.NOT_PARSED if gap.kind is GapKind.NOT_UNDERSTOOD else AssumptionKind.NOT_MODELLED,
         file=gap.at.source or _STDIN,
@@ -167,19 +169,19 @@ def _recognised(readings: Sequence[Reading]) -> bool:
 def _load(name: str) -> str:
     """Read one file, replacing bytes that cannot be decoded."""
     if name == _STDIN:
-        data = sys.stdin.buffer.read(_MOST_BYTES + 1)
+        data = sys.stdin.buffer.read(_MAX_BYTES + 1)
     else:
         try:
             with Path(name).open("rb") as file:
-                data = file.read(_MOST_BYTES + 1)
+                data = file.read(_MAX_BYTES + 1)
         except OSError as error:
             message = f"{name}: {(error.strerror or str(error)).lower()}"
             raise click.BadParameter(message, param_hint="FILE") from error
     if data.startswith(_PCAP):
-        message = f"{name} is a capture; read it with: mcast listen --read {shlex.quote(name)}"
+        message = f"{name} is a packet capture; to analyse it, run: mcast listen --read {shlex.quote(name)}"
         raise click.BadParameter(message, param_hint="FILE")
-    if len(data) > _MOST_BYTES:
-        message = f"{name} is longer than 100 MB; shorten it, for example with tail -c 50M"
+    if len(data) > _MAX_BYTES:
+        message = f"{name} is larger than 100 MB; shorten it, for example with tail -c 50M"
         raise click.BadParameter(message, param_hint="FILE")
     return decode(data, "replace")
 
@@ -225,13 +227,13 @@ def _lines(result: _Result, *, wants_all: bool) -> Iterator[str]:
         yield from _wrapped("  not checked: ", "; ".join(result.not_checked))
     yield from _unexplained_lines(result.unexplained, wants_all=wants_all)
     causes = result.causes
-    shown = causes if wants_all else causes[:_MOST_CAUSES]
+    shown = causes if wants_all else causes[:_MAX_CAUSES]
     for number, cause in enumerate(shown, start=1):
         yield ""
         yield from _cause_lines(number, cause)
     if len(shown) < len(causes):
         yield ""
-        yield f"{len(causes) - len(shown)} more causes fit less well; --all lists them"
+        yield f"{len(causes) - len(shown)} less likely causes are not shown; use --all to list them"
 
 
 def _unexplained_lines(entries: Sequence[Assumption], *, wants_all: bool) -> Iterator[str]:
@@ -249,14 +251,14 @@ def _unexplained_lines(entries: Sequence[Assumption], *, wants_all: bool) -> Ite
         yield f"  {first.location}: {first.text[:_MAX_QUOTE] + '...' if is_cut else first.text}"
         yield f"      {first.reason}" + (f" (and {len(similar)} similar)" if similar else "")
     if omitted := len(entries) - sum(map(len, shown)):
-        yield f"  and {omitted} more; --all lists them"
+        yield f"  and {omitted} more; use --all to list them"
 
 
 def _reading_lines(reading: Reading, *, wants_all: bool) -> Iterator[str]:
     yield reading.source or "standard input"
     for section in reading.sections:
         of = f" of {section.host}" if section.host else ""
-        form = "" if section.verified else " (unverified: no document describes this format)"
+        form = "" if section.verified else " (unverified: this output format is not documented)"
         yield f"  lines {section.first}-{section.last}: {section.name}{of}{form}"
         yield from _fact_lines(section, wants_all=wants_all)
     if reading.unknown:
@@ -266,12 +268,12 @@ def _reading_lines(reading: Reading, *, wants_all: bool) -> Iterator[str]:
 def _fact_lines(section: Section, *, wants_all: bool) -> Iterator[str]:
     """Yield the facts of a section. Membership tables come last because they are long."""
     ordered = sorted(section.facts, key=lambda fact: isinstance(fact, Members))
-    shown = ordered if wants_all else ordered[:_MOST_FACTS]
+    shown = ordered if wants_all else ordered[:_MAX_FACTS]
     for fact in shown:
         where = f"{fact.where}: " if fact.where not in {"", section.host} else ""
         yield f"      {where}{in_words(fact)}"
     if len(shown) < len(ordered):
-        yield f"      and {len(ordered) - len(shown)} more facts; --all lists them"
+        yield f"      and {len(ordered) - len(shown)} more facts; use --all to list them"
 
 
 def _ranges(lines: Sequence[Line]) -> str:
@@ -283,9 +285,9 @@ def _ranges(lines: Sequence[Line]) -> str:
         else:
             runs.append([line.number, line.number])
     listed = [
-        f"line {first}" if first == last else f"lines {first}-{last}" for first, last in runs[:_MOST_FACTS]
+        f"line {first}" if first == last else f"lines {first}-{last}" for first, last in runs[:_MAX_FACTS]
     ]
-    more = f" and {len(runs) - _MOST_FACTS} more places" if len(runs) > _MOST_FACTS else ""
+    more = f" and {len(runs) - _MAX_FACTS} more ranges" if len(runs) > _MAX_FACTS else ""
     return ", ".join(listed) + more
 
 

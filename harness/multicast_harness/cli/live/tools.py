@@ -32,8 +32,8 @@ _MODULES = ("__init__.py", "_files.py", "_secrets.py", "_terminal.py", "assumpti
 _MAIN = """\
 import sys
 
-if sys.version_info < (3, 11):  # every Python that can open this file can read this much of it
-    sys.stderr.write("%s needs Python 3.11 or newer; this is %s\\n" % (sys.argv[0], sys.version.split()[0]))
+if sys.version_info < (3, 11):  # this check must parse in old versions of Python too
+    sys.stderr.write("%s needs Python 3.11 or newer; found %s\\n" % (sys.argv[0], sys.version.split()[0]))
     sys.exit(6)
 
 from multicast_harness.diagnostics.tools.__main__ import main
@@ -41,7 +41,7 @@ from multicast_harness.diagnostics.tools.__main__ import main
 sys.exit(main())
 """
 _SHEBANG = b"#!/usr/bin/env python3\n"
-_KIND = Kind(name="archive of the probe tools", starts=(_SHEBANG + b"PK",), suffixes=(".pyz",))
+_KIND = Kind(name="probe tool archive", starts=(_SHEBANG + b"PK",), suffixes=(".pyz",))
 _DATE = (1980, 1, 1, 0, 0, 0)
 
 
@@ -52,7 +52,9 @@ def command(file: Path) -> ExitCode:
     content = _archive()
     write_output(file, content, _KIND, executable=True)
     command_line = shlex.join(["python3", str(file)])
-    click.echo(f"{file}: {len(content) // 1024} KiB; {command_line} shows what is in it", err=True)
+    click.echo(
+        f"{file}: {len(content) // 1024} KiB; to list the bundled tools, run: {command_line}", err=True
+    )
     return ExitCode.PASSED
 
 

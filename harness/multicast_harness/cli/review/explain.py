@@ -45,7 +45,7 @@ Examples:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Seen:
+class _RecordedRun:
     """A plan, its records and the backend that produced them."""
 
     plan: Plan
@@ -73,7 +73,7 @@ class _Seen:
     help="Explain the run in this folder.",
 )  # fmt: skip
 @click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
-def command(  # noqa: PLR0913, PLR0917  one parameter an option
+def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     file: str | None,
     sender: str,
     receiver: str,
@@ -93,10 +93,10 @@ def command(  # noqa: PLR0913, PLR0917  one parameter an option
     _check_host(plan, sender, "--from")
     _check_host(plan, receiver, "--to")
     if sender == receiver:
-        raise click.UsageError(f"--from and --to are both {sender}; name two different hosts")
+        raise click.UsageError(f"--from and --to are both {sender}; specify two different hosts")
     asked = _stream(plan, sender, group, stream, Cast.UNICAST if unicast else Cast.MULTICAST)
-    at_s = _moment(plan, at)
-    seen = _seen_in(plan, folder) if folder is not None else _seen(plan, backend)
+    at_s = _parse_time(plan, at)
+    seen = _load_run(plan, folder) if folder is not None else _run_plan(plan, backend)
     found = explain(History(seen.records, seen.plan), asked, sender, receiver, at_s)
     if wants_json:
         head = {"name": plan.name, "file": str(plan.file), "variant": plan.variant}
@@ -108,13 +108,13 @@ def command(  # noqa: PLR0913, PLR0917  one parameter an option
     return ExitCode.PASSED
 
 
-# --- what is explained --------------------------------------------------------------------------------------
+# --- the run to explain -------------------------------------------------------------------------------------
 
 
 def _plan(file: str | None, folder: Path | None, seed: int | None) -> Plan:
     if folder is None:
         if file is None:
-            raise click.UsageError("name a scenario file, or a run's folder with --run")
+            raise click.UsageError("nothing to explain; specify a scenario file, or a run folder with --run")
         return _planned(file, seed)
     check_folder(folder)
     plan = plan_file.load(folder / PLAN)
@@ -130,23 +130,23 @@ def _planned(file: str, seed: int | None) -> Plan:
     if len(found) != 1:
         path, _ = split(file)
         several = ", ".join(plan.variant for plan in found) or "none"
-        example = f"; name one: {found[0].file}::{found[0].variant}" if found else ""
+        example = f"; select one, for example {found[0].file}::{found[0].variant}" if found else ""
         raise click.UsageError(f"{path} has {len(found)} variants ({several}){example}")
     return found[0]
 
 
-def _seen(plan: Plan, backend: str) -> _Seen:
+def _run_plan(plan: Plan, backend: str) -> _RecordedRun:
     """Run a plan on a backend and collect its records."""
-    return _Seen(plan=plan, records=observe(plan, backend), backend=backend)
+    return _RecordedRun(plan=plan, records=observe(plan, backend), backend=backend)
 
 
-def _seen_in(plan: Plan, folder: Path) -> _Seen:
+def _load_run(plan: Plan, folder: Path) -> _RecordedRun:
     records = tuple(read(folder))
     started = next((record for record in records if isinstance(record, Started)), None)
-    return _Seen(plan=plan, records=records, backend=started.backend if started else "")
+    return _RecordedRun(plan=plan, records=records, backend=started.backend if started else "")
 
 
-# --- who, what, when ----------------------------------------------------------------------------------------
+# --- hosts, stream and time ---------------------------------------------------------------------------------
 
 
 def _check_host(plan: Plan, name: str, option: str) -> None:
@@ -154,33 +154,35 @@ def _check_host(plan: Plan, name: str, option: str) -> None:
     if name in hosts:
         return
     if any(name in {switch.name, switch.chassis} for switch in plan.switches):
-        raise click.BadParameter(f"{name} is a switch: datagrams go from host to host", param_hint=option)
-    raise click.BadParameter(f"there is no host {name!r}{closest(name, hosts)}", param_hint=option)
+        raise click.BadParameter(
+            f"{name} is a switch, but the sender and the receiver must be hosts", param_hint=option
+        )
+    raise click.BadParameter(f"unknown host {name!r}{closest(name, hosts)}", param_hint=option)
 
 
 def _stream(plan: Plan, sender: str, group: str | None, name: str | None, cast: Cast) -> PlanStream:
     """Return the selected stream. If several match, prefer the one that ``sender`` sends."""
     streams = [stream for stream in (*plan.streams, *answers_of(plan)) if stream.cast is cast]
     if not streams:
-        raise click.UsageError(f"{plan.name} sends nothing by {cast.value}")
+        raise click.UsageError(f"{plan.name} has no {cast.value} streams")
     if name is not None:
         known = [stream.name for stream in streams]
         if name not in known:
-            message = f"there is no stream {name!r}{closest(name, known)}"
+            message = f"unknown stream {name!r}{closest(name, known)}"
             raise click.BadParameter(message, param_hint="--stream")
         streams = [stream for stream in streams if stream.name == name]
     if group is not None:
         groups = [str(stream.group) for stream in streams]
         if group not in groups:
-            message = f"nothing is sent to {group!r}{closest(group, groups) or _listed(streams)}"
+            message = f"no stream is sent to {group!r}{closest(group, groups) or _listed(streams)}"
             raise click.BadParameter(message, param_hint="--group")
         streams = [stream for stream in streams if str(stream.group) == group]
     own = [stream for stream in streams if sender in stream.senders] or streams
     if len(own) > 1:
         if len({stream.name for stream in own}) == 1:
             name = own[0].name
-            raise click.UsageError(f"{name} goes to several groups: name one with --group{_listed(own)}")
-        raise click.UsageError(f"{sender} sends several streams: name one with --stream{_listed(own)}")
+            raise click.UsageError(f"{name} is sent to several groups; select one with --group{_listed(own)}")
+        raise click.UsageError(f"{sender} sends several streams; select one with --stream{_listed(own)}")
     return own[0]
 
 
@@ -189,7 +191,7 @@ def _listed(streams: Sequence[PlanStream]) -> str:
     return f" ({shown}{', ...' * (len(streams) > _LISTED)})"
 
 
-def _moment(plan: Plan, at: str | None) -> float:
+def _parse_time(plan: Plan, at: str | None) -> float:
     if at is None:
         return plan.duration_s
     try:

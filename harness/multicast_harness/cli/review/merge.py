@@ -84,12 +84,12 @@ def command(
     )
     if not found.files and found.unusable.keys() <= set(folders):
         raise click.UsageError(
-            f"no shard has left its record ({NAME}) in {', '.join(map(str, folders))}; "
-            "for runs without --shard there is: mcast report RUN..."
+            f"no shard record ({NAME}) was found in {', '.join(map(str, folders))}; "
+            "to report on runs without --shard, use: mcast report RUN..."
         )
     merged = merge(found.records)
     if strict:
-        merged = replace(merged, made=tuple(map(_strictly, merged.made)))
+        merged = replace(merged, made=tuple(map(_apply_strict, merged.made)))
     merged = replace(
         merged,
         problems=(*found.unusable.values(), *merged.problems),
@@ -107,7 +107,7 @@ def command(
     if not wants_json:
         click.echo(f"{page}\n{xml}")
     if durations_file is not None:
-        problem = _enter(merged, durations_file)
+        problem = _store_durations(merged, durations_file)
         click.echo(problem or durations_file, err=bool(problem) or wants_json)
     return code
 
@@ -124,7 +124,9 @@ def _check_outputs(page: Path, xml: Path, durations_file: Path | None, inputs: S
     for option, file in options.items():
         first = used.setdefault(os.path.realpath(file), option)
         if first != option and (file.is_file() or not file.exists()):
-            raise click.UsageError(f"{first} and {option} both name {file}; give each a separate file")
+            raise click.UsageError(
+                f"{first} and {option} both point to {file}; use a separate file for each option"
+            )
     target.check(page, inputs=inputs, option="-o")
     target.check(xml, KIND, inputs=inputs, option="--junit")
     if durations_file is not None and any(is_same_file(durations_file, file) for file in inputs):
@@ -133,13 +135,13 @@ def _check_outputs(page: Path, xml: Path, durations_file: Path | None, inputs: S
         )
 
 
-def _strictly(run: Ran) -> Ran:
+def _apply_strict(run: Ran) -> Ran:
     """Return the run as ``--strict`` evaluates it."""
     if run.exit_code is ExitCode.PASSED and run.state == "skipped":
         return replace(run, exit_code=ExitCode.UNVERIFIED)
     if run.state == "passed" and run.result.assumptions:
         result = replace(
-            run.result, state="unverified", reason="the scenario passed but rests on assumptions"
+            run.result, state="unverified", reason="the scenario passed but depends on assumptions"
         )
         return replace(run, exit_code=ExitCode.UNVERIFIED, result=result)
     return run
@@ -218,7 +220,7 @@ def _as_data(merged: Merged, code: ExitCode) -> dict[str, Any]:
     return {"exit_code": int(code), "runs": runs, "problems": merged.problems, "warnings": merged.warnings}
 
 
-def _enter(merged: Merged, file: Path) -> str:
+def _store_durations(merged: Merged, file: Path) -> str:
     """Store the durations of the runs that completed. Return an error message, or an empty string."""
     completed = {"passed", "failed", "inconclusive", "unverified"}
     return durations.enter(file, {run.name: run.real_s for run in merged.ran if run.state in completed})

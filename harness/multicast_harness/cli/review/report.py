@@ -19,7 +19,7 @@ from multicast_harness.reporting.html.masking import Mask
 from multicast_harness.reporting.html.report import Run, customer_report, report
 
 _MERGE = "merge"
-_KEPT_IN_MIND = 2
+_MAX_IN_MEMORY = 2
 """Records stay in memory for at most this many runs.
 
 More runs are shown as a grid, which needs no records.
@@ -54,7 +54,7 @@ class _Report(click.Command):
     ) -> click.Context:
         if args[:1] != [_MERGE]:
             return super().make_context(info_name, args, parent, **extra)
-        from multicast_harness.cli.review import merge  # noqa: PLC0415  few reports are of several machines
+        from multicast_harness.cli.review import merge  # noqa: PLC0415  needed only for sharded runs
 
         if any(folders(Path(_MERGE))) and not merge.has_records(map(Path, args[1:])):
             return super().make_context(info_name, args, parent, **extra)
@@ -87,7 +87,7 @@ def command(runs: tuple[Path, ...], output: Path | None, reader: str, wants_mask
     mask = Mask() if wants_mask else None
     found = tuple(_loaded(runs, mask))
     if not found:
-        raise click.UsageError(f"no folder of a run in {', '.join(map(str, runs))}")
+        raise click.UsageError(f"no run folders were found in {', '.join(map(str, runs))}")
     page = _for_customer(found, mask) if reader == "customer" else report(found, mask)
     target.write(page, file, option="-o")
     click.echo(file)
@@ -95,12 +95,13 @@ def command(runs: tuple[Path, ...], output: Path | None, reader: str, wants_mask
 
 
 def _for_customer(found: tuple[Run, ...], mask: Mask | None) -> str:
-    from multicast_harness.workflows.advice import advice_for  # noqa: PLC0415  it imports all that fixes need
+    from multicast_harness.workflows.advice import advice_for  # noqa: PLC0415  loads the fix search
 
     page = customer_report(found, advice_for, mask)
     if page is None:
         raise click.UsageError(
-            f"a customer's report is of one run, or of a fault and its fix, and not of {len(found)} runs"
+            f"cannot create a customer report from these {len(found)} runs; specify a single run, "
+            "or a fault and its fix"
         )
     return page
 
@@ -115,10 +116,10 @@ def _loaded(runs: tuple[Path, ...], mask: Mask | None) -> Iterator[Run]:
             found = load(folder)
         except ScenarioError as error:
             line.clear()
-            click.echo(f"left out: {error}", err=True)
+            click.echo(f"skipping unreadable run: {error}", err=True)
             continue
         if mask is not None:
             mask.learn(found.outcome.plan)
-        kept = found if len(there) <= _KEPT_IN_MIND else None
+        kept = found if len(there) <= _MAX_IN_MEMORY else None
         yield Run(result=result_of(found.outcome), folder=folder, finished=kept)
     line.clear()

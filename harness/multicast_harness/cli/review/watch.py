@@ -89,9 +89,9 @@ def _one_plan(what: str, overrides: Overrides) -> Plan:
     """Return the plan of the selected variant, which defaults to the first."""
     chosen = variants((what,), ())
     if not chosen:
-        raise click.UsageError(f"{what} has nothing to watch")
+        raise click.UsageError(f"{what} contains no scenarios to watch")
     if len({one.file for one in chosen}) > 1:
-        raise click.UsageError(f"{what} has several scenarios; name one: FILE::VARIANT")
+        raise click.UsageError(f"{what} contains several scenarios; select one with FILE::VARIANT")
     if len(chosen) > 1:
         others = ", ".join(one.name for one in chosen[1:])
         click.echo(f"watching {chosen[0].name}; other variants: {others}", err=True)
@@ -104,7 +104,7 @@ def _watch_folder(run: Path, *, plain: bool, pace: float | None) -> ExitCode:
     check_folder(run)
     plan = plan_file.load(run / PLAN)
     if is_held(run):
-        from multicast_harness.reporting.tui.feeds import Growing  # noqa: PLC0415  most runs are over
+        from multicast_harness.reporting.tui.feeds import Growing  # noqa: PLC0415  needed only for a run in progress
 
         _follow(Growing(plan, run), plain=plain)
         return ExitCode.PASSED
@@ -124,7 +124,7 @@ def _watch_prediction(plan: Plan, backend: str, *, plain: bool, pace: float | No
 
 
 def _watch_lab(request: RunRequest, *, plain: bool) -> ExitCode:
-    from multicast_harness.reporting.tui.feeds import OwnRun  # noqa: PLC0415  with the libraries that draw
+    from multicast_harness.reporting.tui.feeds import OwnRun  # noqa: PLC0415  loads the rendering libraries
 
     with OwnRun(request) as run:
         if not _follow(run, plain=plain) or run.outcome is None:
@@ -132,7 +132,7 @@ def _watch_lab(request: RunRequest, *, plain: bool) -> ExitCode:
     results = Results(wants_json=False, quiet=False)
     results.add(run.outcome)
     if run.outcome.folder is not None:
-        click.echo(f"play it again: {shlex.join(('mcast', 'watch', str(run.outcome.folder)))}", err=True)
+        click.echo(f"to replay this run: {shlex.join(('mcast', 'watch', str(run.outcome.folder)))}", err=True)
     return results.finish()
 
 

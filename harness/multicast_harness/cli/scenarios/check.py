@@ -19,7 +19,7 @@ from multicast_harness.reporting.text._assumptions import block, counted
 from multicast_harness.scenario.profiles import Profile
 from multicast_harness.scenario.profiles import loader as profiles
 
-_SHOWN_DOUBTS = 6
+_MAX_UNVERIFIED_SHOWN = 6
 """A longer list of unverified values would drown out the other warnings."""
 _EXAMPLES = """Validate scenario files and report every error with its line and column.
 
@@ -69,7 +69,7 @@ def command(paths: tuple[Path, ...], backend: str, quiet: bool, all_assumptions:
 def _print_assumptions(plans: tuple[Plan, ...], *, show_all: bool) -> None:
     """Print the assumptions that are known before a run, once for all variants of a file."""
     assumptions = tuple(dict.fromkeys(assumption for plan in plans for assumption in plan.assumptions))
-    heading = f"its results rest on {counted(assumptions)}:"
+    heading = f"the results depend on {counted(assumptions)}:"
     for line in block(assumptions, show_all=show_all, heading=heading):
         click.echo(f"    {line}")
 
@@ -105,7 +105,7 @@ def _unverified(used: Mapping[str, tuple[Profile, list[Path]]]) -> Iterator[str]
     for name, (profile, files) in sorted(used.items()):
         if profile.doubts():
             where = f"{files[0]}: warning: " if len(files) == 1 else f"{len(files)} files: warning: "
-            named = profile.unverified()[:_SHOWN_DOUBTS]
+            named = profile.unverified()[:_MAX_UNVERIFIED_SHOWN]
             more = len(profile.unverified()) - len(named)
             shown = [*named, *([f"{more} more"] if more else [])]
             shown += [f"{count} inherited from {base}" for base, count in profile.bases().items()]

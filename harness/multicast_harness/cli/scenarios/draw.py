@@ -58,9 +58,9 @@ _STDOUT = Path("-")
 )
 def command(file: str, output: Path, form: str | None) -> ExitCode:
     """Draw the network of one variant."""
-    form = form or _form_of(output)
+    form = form or _format_of(output)
     if output == _STDOUT and sys.stdout.isatty():
-        message = f"a picture is nothing to read here: write it to a file with -o network.{form}"
+        message = f"cannot show a diagram in a terminal; write it to a file with -o network.{form}"
         raise click.UsageError(message)
     plan = _plan(file)
     if plan is None:
@@ -73,17 +73,19 @@ def command(file: str, output: Path, form: str | None) -> ExitCode:
         write_output(output, text, _KIND, inputs=run_inputs(split(file)[0]), option="-o")
     except HostError as error:
         raise click.BadParameter(str(error), param_hint="-o") from error
-    click.echo(f"{output}: the network of {plan.name}", err=True)
+    click.echo(f"{output}: wrote the network diagram of {plan.name}", err=True)
     return ExitCode.PASSED
 
 
-def _form_of(output: Path) -> str:
+def _format_of(output: Path) -> str:
     if output == _STDOUT:
         return "svg"
     found = output.suffix.lower().removeprefix(".")
     if found not in _WRITERS:
         endings = ", ".join(f".{form}" for form in _WRITERS)
-        message = f"{output} does not tell its format: end it with {endings}, or add --format"
+        message = (
+            f"cannot determine the format of {output}; use one of the extensions {endings}, or add --format"
+        )
         raise click.BadParameter(message, param_hint="-o")
     return found
 

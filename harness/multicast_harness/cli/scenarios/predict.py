@@ -71,7 +71,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
         plan, listen = chosen[number], line.listen if os.getpid() == own else ignore
         if folder is None:
             return predict(plan, listen=listen, key=_key(plan)).outcome
-        from multicast_harness.engine.runner.session import RunRequest, run_plan  # noqa: PLC0415  most leave no folder
+        from multicast_harness.engine.runner.session import RunRequest, run_plan  # noqa: PLC0415  needed only with --folder
 
         return run_plan(RunRequest(plan=plan, backend=backends.MODEL, parent=folder), listen, _key(plan))
 

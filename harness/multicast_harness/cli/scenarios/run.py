@@ -41,19 +41,19 @@ Examples:
 """
 
 
-def _checked(_context: click.Context, _option: click.Parameter, html: Path | None) -> Path | None:
+def _check_html_option(_context: click.Context, _option: click.Parameter, html: Path | None) -> Path | None:
     """Reject an HTML file that could not be written, before anything runs."""
     if html is not None:
-        from multicast_harness.reporting.html import target  # noqa: PLC0415  few runs are reported
+        from multicast_harness.reporting.html import target  # noqa: PLC0415  needed only with --html
 
         target.check(html, option="--html")
     return html
 
 
-def _checked_junit(_context: click.Context, _option: click.Parameter, file: Path | None) -> Path | None:
+def _check_junit_option(_context: click.Context, _option: click.Parameter, file: Path | None) -> Path | None:
     """Reject a JUnit file that could not be written, before anything runs."""
     if file is not None:
-        from multicast_harness.cli.scenarios._junit import check_junit  # noqa: PLC0415  few runs write one
+        from multicast_harness.cli.scenarios._junit import check_junit  # noqa: PLC0415  needed only with --junit
 
         check_junit(file)
     return file
@@ -90,11 +90,11 @@ def _checked_junit(_context: click.Context, _option: click.Parameter, file: Path
     help="Where to create the run folders.",
 )  # fmt: skip
 @click.option(
-    "--html", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", callback=_checked,
+    "--html", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", callback=_check_html_option,
     help="Also write the results as a single HTML file. See mcast report.",
 )  # fmt: skip
 @click.option(
-    "--junit", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", callback=_checked_junit,
+    "--junit", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", callback=_check_junit_option,
     help="Also write the results as a JUnit XML file.",
 )  # fmt: skip
 @click.option(
@@ -110,7 +110,7 @@ def _checked_junit(_context: click.Context, _option: click.Parameter, file: Path
 @click.option("-q", "--quiet", is_flag=True, help="Show only the results that did not pass.")
 @strict_option
 @all_assumptions_option
-def command(  # noqa: PLR0913, PLR0917  one parameter an option
+def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     files: tuple[str, ...],
     names: tuple[str, ...],
     backend: str,
@@ -133,13 +133,15 @@ def command(  # noqa: PLR0913, PLR0917  one parameter an option
 ) -> ExitCode:
     """Run the selected variants."""
     if kernel is not None:
-        backend = _in_kernel(backend, kernel)
+        backend = _kernel_backend(backend, kernel)
     for option, name in (("--backend", backend), ("--compare", compare or backend)):
         if not backends.is_known(name):
             raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint=option)
-    lab, other, leads = _two(backend, compare) if compare else (backend, "", False)
+    lab, other, leads = _backend_pair(backend, compare) if compare else (backend, "", False)
     if compare and hold:
-        raise click.UsageError("--hold keeps the lab running, but --compare needs a finished run: choose one")
+        raise click.UsageError(
+            "--hold cannot be combined with --compare, because a comparison needs a finished run"
+        )
     captures = tuple(capture(text) for text in ports)
     ledger = Ledger(folder, durations, shard, compare=compare, strict=strict)
     found = plans(variants(files, names), Overrides(seed=seed, speed=speed))
@@ -151,15 +153,17 @@ def command(  # noqa: PLR0913, PLR0917  one parameter an option
     results = Results(
         wants_json=wants_json,
         quiet=quiet,
-        given=_given(ports, folder),
+        given=_replay_options(ports, folder),
         compare=other,
         strict=strict,
         all_assumptions=all_assumptions,
     )
     if backends.create(lab).virtual:
-        _refuse_lab_options(backend, hold=hold, captures=bool(captures))
+        _reject_lab_options(backend, hold=hold, captures=bool(captures))
     if hold and len(chosen) > 1:
-        raise click.UsageError(f"--hold keeps one lab, not {len(chosen)}; name one variant: FILE::VARIANT")
+        raise click.UsageError(
+            f"--hold needs a single variant, but {len(chosen)} are selected; select one with FILE::VARIANT"
+        )
     requests = {
         key: RunRequest(
             plan=plan,
@@ -184,7 +188,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter an option
     ledger.close()
     _write_page(html, results)
     if junit is not None:
-        from multicast_harness.cli.scenarios._junit import write_junit  # noqa: PLC0415  few runs write one
+        from multicast_harness.cli.scenarios._junit import write_junit  # noqa: PLC0415  needed only with --junit
 
         write_junit(results.outcomes, backend, junit)
     return ended if chosen else ExitCode.PASSED
@@ -193,27 +197,27 @@ def command(  # noqa: PLR0913, PLR0917  one parameter an option
 def _write_page(html: Path | None, results: Results) -> None:
     """Write the HTML report, if one was requested."""
     if html is not None:
-        from multicast_harness.reporting.html import target  # noqa: PLC0415  few runs are reported
+        from multicast_harness.reporting.html import target  # noqa: PLC0415  needed only with --html
         from multicast_harness.reporting.html.report import of_outcomes  # noqa: PLC0415
 
         target.write(of_outcomes(results.outcomes), html, option="--html")
         click.echo(f"report: {html}", err=True)
 
 
-def _in_kernel(backend: str, kernel: str) -> str:
+def _kernel_backend(backend: str, kernel: str) -> str:
     """Return the backend name for ``--kernel``, which implies ``--backend virtual``."""
     if backend not in {backends.DEFAULT, backends.VIRTUAL}:
-        raise click.UsageError(f"--kernel is for --backend {backends.VIRTUAL}, not {backend}")
+        raise click.UsageError(f"--kernel requires --backend {backends.VIRTUAL}, not {backend}")
     return f"{backends.VIRTUAL}:{kernel}"
 
 
-def _given(ports: tuple[str, ...], folder: Path) -> tuple[str, ...]:
+def _replay_options(ports: tuple[str, ...], folder: Path) -> tuple[str, ...]:
     """Return the options that a replay command needs in addition to the standard ones."""
     found = tuple(word for port in ports for word in ("--pcap", port))
     return found if folder == DEFAULT_PARENT else (*found, "--folder", str(folder))
 
 
-def _two(backend: str, compare: str) -> tuple[str, str, bool]:
+def _backend_pair(backend: str, compare: str) -> tuple[str, str, bool]:
     """Return the backend that runs in a worker process, the other backend, and whether the latter is primary.
 
     Raises UsageError if the two cannot be compared.
@@ -224,12 +228,13 @@ def _two(backend: str, compare: str) -> tuple[str, str, bool]:
         raise click.BadParameter(str(error), param_hint="--compare") from error
 
 
-def _refuse_lab_options(backend: str, *, hold: bool, captures: bool) -> None:
+def _reject_lab_options(backend: str, *, hold: bool, captures: bool) -> None:
     """Raise UsageError if an option that requires a lab was given."""
-    for option, given, what in (("--hold", hold, "keeps a lab"), ("--pcap", captures, "captures in a lab")):
+    for option, given in (("--hold", hold), ("--pcap", captures)):
         if given:
             raise click.UsageError(
-                f"{option} {what}, but the backend {backend} builds none; use --backend {backends.DEFAULT}"
+                f"{option} requires a lab, but the {backend} backend does not build one; "
+                f"use --backend {backends.DEFAULT}"
             )
 
 

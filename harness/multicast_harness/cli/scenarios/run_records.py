@@ -26,7 +26,7 @@ def as_shard(_context: click.Context, _option: click.Parameter, text: str | None
     """Parse the ``--shard`` option. Raises BadParameter."""
     if text is None:
         return None
-    from multicast_harness.workflows.sharding.partition import shard  # noqa: PLC0415  few runs are one of several parts
+    from multicast_harness.workflows.sharding.partition import shard  # noqa: PLC0415  needed only with --shard
 
     try:
         return shard(text)
@@ -59,13 +59,13 @@ class Ledger:
         self._measured: Measured | None = None
         self._part: Part | None = None
         if chosen is not None:
-            from multicast_harness.workflows.sharding.local_shard import Part  # noqa: PLC0415  few runs are one of several parts
+            from multicast_harness.workflows.sharding.local_shard import Part  # noqa: PLC0415  needed only with --shard
 
             self._part = Part(chosen, folder, compare=compare, strict=strict)
             self._part.recorder.forget()
             self.folder = self._part.folder
         elif file is not None:
-            from multicast_harness.workflows.sharding.durations import Measured  # noqa: PLC0415  as above
+            from multicast_harness.workflows.sharding.durations import Measured  # noqa: PLC0415  rarely needed
 
             self._measured = Measured(file)
 
@@ -73,7 +73,7 @@ class Ledger:
         """Return the part of the selection that this shard runs, by key, and print a summary of it."""
         if self._part is None and self._measured is None:
             return selection
-        from multicast_harness.workflows.sharding import durations  # noqa: PLC0415  as above
+        from multicast_harness.workflows.sharding import durations  # noqa: PLC0415  rarely needed
 
         self._names = {key: durations.name_of(plan, backend) for key, plan in selection.items()}
         if self._part is None:

@@ -20,7 +20,7 @@ from multicast_harness.workflows.what_if.answer import Row, answers
 from multicast_harness.workflows.what_if.question import OPTION, Question, Setting, read_axes
 
 MOST_SETTINGS = 10_000
-_MOST_REFUSALS = 10
+_MAX_REJECTIONS = 10
 _EXAMPLES = """Predict a scenario with every combination of settings, and show which expectations are met.
 
 \b
@@ -93,17 +93,17 @@ def command(
     size = sum(question.size for question in questions)
     if size > MOST_SETTINGS and not wants_all:
         raise click.UsageError(
-            f"these are {size} combinations; more than {MOST_SETTINGS} need --all. "
-            "To shorten ranges, use steps: 2..64/2 or 2..64*2"
+            f"{size} combinations exceed the limit of {MOST_SETTINGS}; use --all to predict them anyway, "
+            "or shorten the ranges with steps such as 2..64/2 or 2..64*2"
         )
     with predicting.campaign() as campaign:
-        found, code = _answered(questions, ProgressLine(sys.stderr, size), campaign)
+        found, code = _predict_all(questions, ProgressLine(sys.stderr, size), campaign)
     if not all(one.is_refused for one in found):
         _print(found, form, all_assumptions=all_assumptions)
-    return _refusals(found, code)
+    return _report_rejections(found, code)
 
 
-def _answered(
+def _predict_all(
     questions: list[Question], line: ProgressLine, campaign: Campaign
 ) -> tuple[list[table.Answered], ExitCode]:
     """Run all predictions. On Ctrl-C, return the results so far."""
@@ -124,7 +124,7 @@ def _answered(
             break
     line.clear()
     if code is ExitCode.INTERRUPTED:
-        click.echo(f"interrupted after {done} of {sum(one.size for one in questions)} settings", err=True)
+        click.echo(f"interrupted after {done} of {sum(one.size for one in questions)} combinations", err=True)
     return found, code
 
 
@@ -148,7 +148,7 @@ def _print(found: list[table.Answered], form: str, *, all_assumptions: bool) -> 
             click.echo("\n\n".join(shown))
 
 
-def _refusals(found: list[table.Answered], code: ExitCode) -> ExitCode:
+def _report_rejections(found: list[table.Answered], code: ExitCode) -> ExitCode:
     """Print each distinct reason for rejecting a combination, and return the exit code."""
     reasons: dict[str, str] = {}
     for answered in found:
@@ -160,8 +160,8 @@ def _refusals(found: list[table.Answered], code: ExitCode) -> ExitCode:
     told = [
         reason if reason.startswith(OPTION) else f"{setting}: {reason}" for reason, setting in reasons.items()
     ]
-    more = [f"and {len(told) - _MOST_REFUSALS} more"] if len(told) > _MOST_REFUSALS else []
-    click.echo("\n".join(("refused:", *told[:_MOST_REFUSALS], *more)), err=True)
+    more = [f"and {len(told) - _MAX_REJECTIONS} more"] if len(told) > _MAX_REJECTIONS else []
+    click.echo("\n".join(("refused:", *told[:_MAX_REJECTIONS], *more)), err=True)
     return ExitCode.BAD_INPUT if code is ExitCode.PASSED else code
 
 

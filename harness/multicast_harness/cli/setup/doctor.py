@@ -11,9 +11,9 @@ from multicast_harness.engine.host_checks import Finding, findings
 from multicast_harness.engine.kernels._support import require_supported_host
 from multicast_harness.errors import ExitCode, HostError
 
-_ABLE = "labs can run on this host"
-_UNABLE = "labs cannot run on this host; mcast predict gives the same results without a lab"
-_VIRTUAL = ", and\n--backend virtual needs nothing but a kernel, which mcast kernel build makes"
+_LABS_SUPPORTED = "labs can run on this host"
+_LABS_UNSUPPORTED = "labs cannot run on this host; mcast predict gives the same results without a lab"
+_VIRTUAL_HINT = "alternatively, build a kernel with mcast kernel build and use --backend virtual"
 _EXAMPLES = """Check whether labs can run on this host. Every feature that labs need is tested in temporary
 network namespaces.
 
@@ -36,10 +36,10 @@ def command(wants_json: bool) -> ExitCode:
         click.echo(json.dumps([asdict(finding) for finding in found], indent=2))
     else:
         for finding in found:
-            click.echo(_told(finding))
+            click.echo(_format_finding(finding))
     able = all(finding.ok for finding in found if finding.needed)
     if not wants_json:
-        click.echo(_ABLE if able else _alternatives())
+        click.echo(_LABS_SUPPORTED if able else _alternatives())
     return ExitCode.PASSED if able else ExitCode.HOST_CANNOT
 
 
@@ -48,15 +48,15 @@ def _alternatives() -> str:
     try:
         require_supported_host()
     except HostError:
-        return _UNABLE
-    return _UNABLE + _VIRTUAL
+        return _LABS_UNSUPPORTED
+    return f"{_LABS_UNSUPPORTED}\n{_VIRTUAL_HINT}"
 
 
-def _told(finding: Finding) -> str:
+def _format_finding(finding: Finding) -> str:
     if finding.ok:
         return f"yes  {finding.name}: {finding.detail}"
     return (
         f"NO   {finding.name}: {finding.detail}\n"
         f"       fix: {finding.cure}\n"
-        f"       without it: {finding.cost}"
+        f"       impact: {finding.cost}"
     )  # fmt: skip

@@ -46,10 +46,10 @@ def build(source: Path | None, jobs: int | None) -> ExitCode:
     line = ProgressLine(on=True)
     began_s = time.monotonic()
     try:
-        kernel = building.build(source, jobs or cores(), _now_and_then(line))
+        kernel = building.build(source, jobs or cores(), _throttled(line))
     finally:
         line.clear()
-    click.echo(f"Linux {kernel.release} is built in {time.monotonic() - began_s:.0f} s: {kernel.path}")
+    click.echo(f"built Linux {kernel.release} in {time.monotonic() - began_s:.0f} s: {kernel.path}")
     return ExitCode.PASSED
 
 
@@ -58,14 +58,14 @@ def show() -> ExitCode:
     """List the available kernels, newest first."""
     found = cache.kernels()
     if not found:
-        click.echo(f"there is no kernel; build one with: {cache.BUILD}", err=True)
+        click.echo(f"no kernels have been built; build one with: {cache.BUILD}", err=True)
         return ExitCode.NOTHING
     for kernel in found:
         click.echo(f"{kernel.release}  {kernel.path}")
     return ExitCode.PASSED
 
 
-def _now_and_then(line: ProgressLine) -> building.Tell:
+def _throttled(line: ProgressLine) -> building.Tell:
     """Return a progress callback that is throttled to the refresh interval of ``line``."""
     shown_s = -math.inf
 

@@ -35,12 +35,15 @@ def command() -> ExitCode:
     """Print the path of the custom file and an example command line."""
     require_linux("Mininet")
     if find_spec("mininet") is None:
-        missing = f"{sys.executable} has no Mininet"
-        raise HostError(missing, "apt-get install mininet, and pip install mininet beside this program")
+        missing = f"the mininet package is not installed for {sys.executable}"
+        raise HostError(
+            missing,
+            "run apt-get install mininet, then pip install mininet in the same Python environment as mcast",
+        )
     beside = Path(sys.executable).with_name("mn")
     mn = str(beside) if beside.exists() else shutil.which("mn")
     if mn is None or shutil.which("mnexec") is None:
-        raise HostError("Mininet's programs are not installed", "apt-get install mininet")
+        raise HostError("Mininet's mn or mnexec program is not installed", "apt-get install mininet")
     run = () if beside.exists() else (sys.executable,)
     click.echo(_CUSTOM)
     click.echo(shlex.join(("sudo", *run, mn, "--custom", str(_CUSTOM), *_OPTIONS)))

@@ -57,7 +57,7 @@ def command(
 ) -> ExitCode:
     """Run every situation for every profile and print the results."""
     if wants_markdown and wants_json:
-        raise click.UsageError("--markdown and --json exclude each other: choose one")
+        raise click.UsageError("--markdown cannot be combined with --json")
     wanted = {_reference(name): named(name) for name in names or profiles.names()}
     with tempfile.TemporaryDirectory(prefix="mcast-platforms-") as temporary:
         folder = Path(temporary) if keep is None else keep
@@ -92,25 +92,25 @@ def _run(wanted: dict[str, Profile], folder: Path, jobs: int | None) -> list[tab
         for key, request in requests.items():
             pool.submit(key, request)
         for profile in wanted.values():
-            cells = [cell for situation in SITUATIONS for cell in _seen(pool, profile, situation)]
+            cells = [cell for situation in SITUATIONS for cell in _cells(pool, profile, situation)]
             rows.append(table.Row(profile=profile, cells=tuple(cells)))
     line.clear()
     return rows
 
 
-def _seen(pool: Pool, profile: Profile, situation: Situation) -> tuple[str, ...]:
+def _cells(pool: Pool, profile: Profile, situation: Situation) -> tuple[str, ...]:
     """Return the table cells for one run. Raises the run's error, if it has one."""
     outcome = pool.wait(_key(profile, situation))
     if outcome.interrupted:
         raise KeyboardInterrupt
     if outcome.error is not None:
-        raise _named(outcome.error, _key(profile, situation))
+        raise _with_note(outcome.error, _key(profile, situation))
     if outcome.folder is None:
         raise LabError(f"{_key(profile, situation)}: {outcomes.line(outcome, colour=False)}")
     return columns(situation.name, outcome.plan, tuple(read(outcome.folder)))
 
 
-def _named(error: HarnessError, key: str) -> HarnessError:
+def _with_note(error: HarnessError, key: str) -> HarnessError:
     error.add_note(f"while running {key}")
     return error
 

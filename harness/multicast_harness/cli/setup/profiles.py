@@ -45,27 +45,31 @@ _LIMITS = ("most_groups", "most_groups_per_port")
 """Limits for which 0 means unlimited."""
 _SECTION = "querier_defaults."
 _GROUPS = {
-    "what runs as shipped": ("snooping", "mld_snooping", "querier"),
-    "groups without a member": ("unregistered", "flood_until", "floods_link_groups"),
+    "features enabled by default": ("snooping", "mld_snooping", "querier"),
+    "groups without members": ("unregistered", "flood_until", "floods_link_groups"),
     "members": (
         *("membership_interval", "last_member_interval", "last_member_count", "fast_leave"),
         *("newest_version", "source_filtering", "any_source_in_ssm", "lookup"),
         *("most_groups", "most_groups_per_port", "above_most_groups", "checks"),
     ),
     "router ports": ("router_port_interval", "learn_router_from_zero", "learn_router_from_pim"),
-    "where messages are relayed to": ("relay_reports_to", "relay_records_to", "report_suppression"),
-    "when the spanning tree changes": ("on_topology_change", "topology_change_queries"),
-    "what silences its querier": ("querier_needs_address", "querier_yields_to_router_port"),
-    "its querier, once switched on (querier_defaults)": tuple(f"{_SECTION}{name}" for name in QUERIER),
+    "forwarding of membership reports": ("relay_reports_to", "relay_records_to", "report_suppression"),
+    "spanning tree topology changes": ("on_topology_change", "topology_change_queries"),
+    "conditions that disable the built-in querier": (
+        "querier_needs_address",
+        "querier_yields_to_router_port",
+    ),
+    "built-in querier settings (querier_defaults)": tuple(f"{_SECTION}{name}" for name in QUERIER),
 }
 """The settings in display order, grouped by heading."""
-_STANDINGS = """\
-verified: read in a source, or measured. not verified: remembered or assumed.
-inherited: nobody has read anything about it for this platform; another profile gives the value."""
-_LOCAL = "224.0.0.x floods to every port, whatever the profile (RFC 4541 section 2.1.2 (2))."
+_STATUS_LEGEND = """\
+verified: documented in a source, or measured. not verified: based on general knowledge, or assumed.
+inherited: no source was consulted for this platform, so the value comes from another profile."""
+_LOCAL = "Groups in 224.0.0.x are flooded to every port in all profiles (RFC 4541 section 2.1.2 (2))."
 _TABLE_NOTES = f"""\
-flood until: everything floods before it is known. The three columns after membership count values.
-{_STANDINGS}
+flood until: the switch floods all multicast until it has learned this.
+The verified, not verified and inherited columns show the number of values with each status.
+{_STATUS_LEGEND}
 {_LOCAL}"""
 
 
@@ -84,7 +88,7 @@ def command(name: str | None, wants_json: bool, wants_yaml: bool) -> ExitCode:
     """Show all profiles, or one."""
     if wants_yaml:
         if name is None or wants_json:
-            raise click.UsageError("--yaml takes the NAME of one profile, and no --json")
+            raise click.UsageError("--yaml requires a profile NAME and cannot be combined with --json")
         shipped = FOLDER / f"{named(name).name}.yaml"
         file = Path(name) if profiles.is_file(name) else shipped
         click.echo(file.read_text(encoding="utf-8"), nl=False)
@@ -154,7 +158,7 @@ def _described(profile: Profile) -> Iterator[str]:
         yield ""
     for number, source in enumerate(sources, 1):
         yield from wrap(f"[{number}] {source}", _WIDTH, subsequent_indent="    ")
-    yield _STANDINGS
+    yield _STATUS_LEGEND
     yield _LOCAL
 
 

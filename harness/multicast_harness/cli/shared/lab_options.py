@@ -12,7 +12,7 @@ from multicast_harness.engine.control import addresses, client
 
 Command = TypeVar("Command", bound=Callable[..., object])
 NODE = "n1"
-_FOR_ROOT = ("/usr/local/sbin", "/usr/sbin", "/sbin")
+_ADMIN_PATHS = ("/usr/local/sbin", "/usr/sbin", "/sbin")
 """Directories that contain ``ip``, ``tcpdump`` and corosync, but may not be on an ordinary user's PATH."""
 
 
@@ -30,7 +30,7 @@ def chosen(name: str | None) -> str:
 def environment(**more: str) -> dict[str, str]:
     """Return the environment for a program in a lab, where it runs as root regardless of the user."""
     paths = os.environ.get("PATH", os.defpath).split(os.pathsep)
-    paths += [path for path in _FOR_ROOT if path not in paths]
+    paths += [path for path in _ADMIN_PATHS if path not in paths]
     return {**os.environ, "PATH": os.pathsep.join(paths), **more}
 
 
@@ -39,12 +39,12 @@ def ways_in(lab: str, nodes: tuple[str, ...]) -> str:
     which = f"--lab {lab} " if addresses.names() not in {(), (lab,)} else ""
     node = nodes[0] if nodes else NODE
     ways = (
-        (f"mcast shell {which}{node}", f"a shell on {node}"),
-        (f"mcast exec {which}{node} -- ip maddr", "run a program there"),
-        (f"mcast set {which}STEP", "change the network, such as sw1.querier=on"),
-        (f"mcast traffic {which}start", "send the scenario's streams, and see who hears them"),
-        (f"mcast capture {which}{node}", "show what passes an interface"),
-        (f"mcast down {which}".rstrip(), "end the lab"),
+        (f"mcast shell {which}{node}", f"open a shell on {node}"),
+        (f"mcast exec {which}{node} -- ip maddr", f"run a program on {node}"),
+        (f"mcast set {which}STEP", "change the network, for example with sw1.querier=on"),
+        (f"mcast traffic {which}start", "start the scenario's streams and show which hosts receive them"),
+        (f"mcast capture {which}{node}", "capture the traffic on an interface"),
+        (f"mcast down {which}".rstrip(), "stop the lab"),
     )
     width = max(len(command) for command, _ in ways)
     return "\n".join(f"  {command:{width}}  {what}" for command, what in ways)

@@ -42,11 +42,11 @@ class Predicting:
                 yield campaign
             finally:
                 if campaign.is_broken and cache is not None:
-                    _tell(cache)
+                    _report_cache(cache)
 
 
 def _cluster(address: str) -> Cluster:
-    from multicast_harness.engine.batch.dask_cluster import Cluster  # noqa: PLC0415  few have one
+    from multicast_harness.engine.batch.dask_cluster import Cluster  # noqa: PLC0415  needed only with --dask
 
     return Cluster(address)
 
@@ -70,14 +70,16 @@ def prediction_options(command: Callable[..., object]) -> Callable[..., object]:
     @functools.wraps(command)
     def with_options(*given: Any, jobs: int | None, dask: str | None, no_cache: bool, **more: Any) -> object:
         if jobs is not None and dask is not None:
-            raise click.UsageError("--jobs is for this machine, and --dask for a cluster: give one of them")
+            raise click.UsageError(
+                "--jobs cannot be combined with --dask, because --jobs applies only to this host"
+            )
         return command(*given, predicting=Predicting(jobs=jobs, dask=dask, no_cache=no_cache), **more)
 
     return with_options
 
 
-def _tell(cache: Cache) -> None:
+def _report_cache(cache: Cache) -> None:
     if cache.trouble:
-        click.echo(f"what was predicted could not be kept: {cache.trouble}", err=True)
+        click.echo(f"the completed predictions could not be cached: {cache.trouble}", err=True)
     elif cache.has_kept:
-        click.echo("what was predicted is kept: the same command goes on from there", err=True)
+        click.echo("the completed predictions are cached; run the same command again to resume", err=True)

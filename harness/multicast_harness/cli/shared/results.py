@@ -20,7 +20,7 @@ from multicast_harness.reporting.text import outcomes
 from multicast_harness.reporting.text._assumptions import overview
 from multicast_harness.scenario.source.duration import taken
 
-_GRAVEST_FIRST = (
+_MOST_SEVERE_FIRST = (
     ExitCode.INTERRUPTED,
     ExitCode.INTERNAL,
     ExitCode.BAD_INPUT,
@@ -29,14 +29,14 @@ _GRAVEST_FIRST = (
     ExitCode.UNVERIFIED,
     ExitCode.PASSED,
 )
-_WORDS = {
+_LABELS = {
     ExitCode.PASSED: "passed",
     ExitCode.UNVERIFIED: "unverified",
     ExitCode.FAILED: "failed",
     ExitCode.INTERRUPTED: "interrupted",
-    ExitCode.INTERNAL: "broken",
-    ExitCode.BAD_INPUT: "refused",
-    ExitCode.HOST_CANNOT: "impossible on this host",
+    ExitCode.INTERNAL: "errored",
+    ExitCode.BAD_INPUT: "rejected",
+    ExitCode.HOST_CANNOT: "unsupported on this host",
 }
 
 
@@ -103,11 +103,13 @@ class Results:
         if not self._wants_json:
             click.echo(self._text(self._with_options(event.outcome)))
             self._held.add(event.outcome.plan.name)
-        from multicast_harness.cli.shared.lab_options import ways_in  # noqa: PLC0415  few labs are kept
+        from multicast_harness.cli.shared.lab_options import ways_in  # noqa: PLC0415  needed only with --hold
 
         nodes = tuple(host.name for host in event.outcome.plan.nodes if not host.node)
         ways = f"\n{ways_in(event.lab, nodes)}" if event.lab else ""
-        click.echo(f"{event.doors.rstrip()}{ways}\nThe lab is kept; Ctrl-C ends it.", err=True)
+        click.echo(
+            f"{event.doors.rstrip()}{ways}\nThe lab is still running. Press Ctrl-C to stop it.", err=True
+        )
 
     def _with_options(self, outcome: Outcome) -> Outcome:
         """Attach the command-line options to an outcome, including ``--compare`` if no comparison
@@ -139,10 +141,12 @@ class Results:
 def gravest(codes: Iterable[ExitCode]) -> ExitCode:
     """Return the most severe of these exit codes."""
     found = frozenset(codes)
-    return next((code for code in _GRAVEST_FIRST if code in found), ExitCode.NOTHING)
+    return next((code for code in _MOST_SEVERE_FIRST if code in found), ExitCode.NOTHING)
 
 
 def counted(codes: Iterable[ExitCode]) -> str:
     """Format the number of runs per exit code, for example "3 passed, 1 failed"."""
     counts = Counter(codes)
-    return ", ".join(f"{counts[code]} {_WORDS[code]}" for code in reversed(_GRAVEST_FIRST) if counts[code])
+    return ", ".join(
+        f"{counts[code]} {_LABELS[code]}" for code in reversed(_MOST_SEVERE_FIRST) if counts[code]
+    )

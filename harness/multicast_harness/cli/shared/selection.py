@@ -104,7 +104,9 @@ def capture(text: str) -> tuple[str, str]:
     """Parse an argument such as ``sw1:p3`` into switch and port. Raises BadParameter."""
     switch, colon, port = text.partition(":")
     if not (switch and colon and port):
-        raise click.BadParameter(f"{text!r} is not SWITCH:PORT, such as sw1:p3", param_hint="--pcap")
+        raise click.BadParameter(
+            f"expected SWITCH:PORT, such as sw1:p3, but got {text!r}", param_hint="--pcap"
+        )
     return switch, port
 
 
@@ -153,7 +155,7 @@ def _shipped(path: Path) -> Path:
     found = shipped.meant(path)
     if found is None:
         raise click.UsageError(f"{path}: no such file or folder")
-    click.echo(f"{path} does not exist here; using the shipped one: {found}", err=True)
+    click.echo(f"{path} does not exist in the current folder; using the bundled copy: {found}", err=True)
     return found
 
 
@@ -161,8 +163,10 @@ def _pick(file: Path, loaded: tuple[LoadedVariant, ...], wanted: tuple[str, ...]
     names = [variant.name for variant in loaded]
     for name in wanted:
         if name not in names:
-            there = ", ".join(names)
-            raise click.UsageError(f"{file} has no variant {name!r}{closest(name, names)} (it has {there})")
+            available = ", ".join(names)
+            raise click.UsageError(
+                f"{file} has no variant {name!r}{closest(name, names)} (available variants: {available})"
+            )
     yield from (variant for variant in loaded if not wanted or variant.name in wanted)
 
 
@@ -171,4 +175,4 @@ def check_backend(name: str) -> None:
     if not backends.is_known(name):
         raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint="--backend")
     if backends.create(name).virtual:
-        raise click.UsageError(f"the backend {name} builds no lab; use --backend {backends.DEFAULT}")
+        raise click.UsageError(f"the {name} backend does not build a lab; use --backend {backends.DEFAULT}")

@@ -5,12 +5,12 @@ from __future__ import annotations
 from functools import cache
 from pathlib import Path
 
-from pydantic import TypeAdapter
-
+from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.scenario.profiles import is_file, renamed
 from multicast_harness.scenario.profiles.kernels import FORMER
-from multicast_harness.scenario.source import read, to_data
-from multicast_harness.workflows.emit.model import Platform
+from multicast_harness.scenario.source import read
+from multicast_harness.workflows.emit._validation import validate
+from multicast_harness.workflows.emit.model import Kind, Platform, Way
 
 FOLDER = Path(__file__).parent / "platforms"
 HOST = "linux-host"
@@ -30,10 +30,17 @@ def switches() -> tuple[str, ...]:
 
 @cache
 def platform(name: str) -> Platform:
-    """Return a platform by its name."""
-    data = to_data(read(FOLDER / f"{name}.yaml"))
-    assert isinstance(data, dict)
-    return TypeAdapter(Platform).validate_python({"name": name, **data})
+    """Return a platform by its name. Raises ScenarioError if its file is invalid."""
+    return validate(name, read(FOLDER / f"{name}.yaml"), is_host=name == HOST)
+
+
+def required_ways(name: str, kind: Kind) -> tuple[Way, ...]:
+    """Return the methods for a change that a platform must define. Raises ScenarioError if it has none."""
+    ways = platform(name).ways(kind)
+    if not ways:
+        message = f'the required change "{kind}" is missing under "changes"'
+        raise ScenarioError((Problem(file=FOLDER / f"{name}.yaml", line=1, column=1, message=message),))
+    return ways
 
 
 def of_profile(profile: str, *, vlans: bool = False) -> Platform | None:

@@ -41,7 +41,7 @@ def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[Part]:
             yield _part(tuple(names), data.HOST, steps)
     for name, nodes in after.network.nodes.items():
         if nodes.address is not None and nodes.address != before.network.nodes[name].address:
-            where = f"the address {nodes.address}, in the host's own network configuration"
+            where = f"set the address {nodes.address} in the host's network configuration"
             yield _part((name,), data.HOST, (), (where,))
     for name, use in after.traffic.items():
         old = before.traffic[name]
@@ -60,16 +60,19 @@ def _part(
 def _of_nodes(before: Network, after: Network, old: Nodes, new: Nodes) -> Iterator[Step]:
     interface = {} if new.nics is None else {"interface": new.default_nic}
     if new.rp_filter != old.rp_filter and new.rp_filter == 2:
-        yield _step(data.HOST, Kind.RP_FILTER, interface, "a loose reverse path filter")
+        yield _step(data.HOST, Kind.RP_FILTER, interface, "loose reverse path filtering")
     if new.default_route != old.default_route:
-        yield _step(data.HOST, Kind.INTERFACE, interface, f"multicast by {new.default_nic}")
+        yield _step(data.HOST, Kind.INTERFACE, interface, f"multicast route via {new.default_nic}")
     if old.igmp_version is not None and new.igmp_version is None:
         values = {**interface, "version": str(old.igmp_version)}
-        yield _step(data.HOST, Kind.HOST_VERSION, values, "the querier's version of IGMP")
+        yield _step(data.HOST, Kind.HOST_VERSION, values, "use the querier's IGMP version")
     if new.igmp_max_memberships is not None and new.igmp_max_memberships != old.igmp_max_memberships:
         values = {"count": str(new.igmp_max_memberships), "count_before": str(old.igmp_max_memberships or 20)}
         yield _step(
-            data.HOST, Kind.MEMBERSHIPS, values, f"{new.igmp_max_memberships} memberships of a socket"
+            data.HOST,
+            Kind.MEMBERSHIPS,
+            values,
+            f"up to {new.igmp_max_memberships} group memberships per socket",
         )
     yield from _of_bond(old.bond, new.bond)
     size, size_before = new.mtu or after.mtu, old.mtu or before.mtu
@@ -92,7 +95,7 @@ def _of_firewall(old: Nodes, new: Nodes) -> Iterator[Step]:
     for rule in new.firewall.iptables or ():
         if rule not in known and rule.startswith("-I "):
             values = {"rule": rule, "rule_undone": f"-D {rule.removeprefix('-I ')}"}
-            yield _step(data.HOST, Kind.FIREWALL, values, "a rule for the firewall")
+            yield _step(data.HOST, Kind.FIREWALL, values, "firewall rule")
 
 
 def _of_cluster(old: object, new: object) -> Iterator[Step]:
@@ -109,9 +112,9 @@ def _of_cluster(old: object, new: object) -> Iterator[Step]:
     if new.transport != old.transport:
         yield _step(data.COROSYNC, Kind.TRANSPORT, {}, f"transport {new.transport}")
     if old.except_ and not new.except_:
-        yield _step(data.COROSYNC, Kind.ONE_CONFIGURATION, {}, "one configuration for all nodes")
+        yield _step(data.COROSYNC, Kind.ONE_CONFIGURATION, {}, "identical configuration on all nodes")
 
 
 def _step(platform: str, kind: Kind, values: dict[str, str], what: str) -> Step:
     found = data.platform(platform)
-    return made_of(found, found.ways(kind), Filling(values=values), kind, what)
+    return made_of(found, data.required_ways(platform, kind), Filling(values=values), kind, what)

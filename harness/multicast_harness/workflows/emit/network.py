@@ -91,7 +91,10 @@ def changed(before: Network, after: Network, other: str = "") -> tuple[Part, ...
             found.append(_part(name, switch, _platform_of(switch) or others, then, now, _subnet(after)))
     for name, router in after.routers.items():
         if router != before.routers[name]:
-            steps = Steps(steps=(), without=("its querier's settings: no lines are known for routers",))
+            steps = Steps(
+                steps=(),
+                without=("change the querier settings manually; there are no command templates for routers",),
+            )
             found.append(Part(devices=(name,), title="a router", platform=None, steps=steps))
     for device, texts in moved_ports(before, after).items():
         steps = Steps(steps=(), without=texts)
@@ -108,7 +111,7 @@ def _emitted(network: Network, name: str, switch: Switch, other: Platform | None
     shipped = (
         {}
         if own is None
-        else {one: value for one, value in wanted.items() if _is_shipped(switch, one, value)}
+        else {one: value for one, value in wanted.items() if _is_default(switch, one, value)}
     )
     rest = {one: value for one, value in wanted.items() if one not in shipped}
     part = _part(name, switch, other or own, {}, rest, _subnet(network))
@@ -125,7 +128,7 @@ def _part(
 ) -> Part:
     devices = numbered(name, switch.count)
     if platform is None:
-        reason = f"no lines are known for the profile {switch.profile}: --platform takes a platform's"
+        reason = f'profile "{switch.profile}" has no command templates; use --platform to select a platform'
         steps = Steps(steps=(), without=(reason,) if after or before else ())
         return Part(devices=devices, title=switch.profile, platform=None, steps=steps)
     vlans = switch.vlans or {}
@@ -155,7 +158,7 @@ def _subnet(network: Network) -> IPv4Network | None:
     return network.subnet if "subnet" in network.model_fields_set else None
 
 
-def _is_shipped(switch: Switch, setting: Setting, value: Value) -> bool:
+def _is_default(switch: Switch, setting: Setting, value: Value) -> bool:
     """Return whether the value is the documented default of the platform."""
     if is_file(switch.profile):
         return False
@@ -169,7 +172,7 @@ def _is_shipped(switch: Switch, setting: Setting, value: Value) -> bool:
         return False
 
 
-# --- what stands at cables ----------------------------------------------------------------------------------
+# --- link settings ------------------------------------------------------------------------------------------
 
 
 def _all_settings(network: Network, name: str, switch: Switch) -> Settings:

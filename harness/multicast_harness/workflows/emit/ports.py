@@ -16,7 +16,10 @@ def moved_ports(before: Network, after: Network) -> dict[str, tuple[str, ...]]:
     found: dict[str, tuple[str, ...]] = {}
     for name, switch, vlan in dict.fromkeys(_ports(after)):
         if (name, switch, vlan) not in known:
-            text = f"the port to {name}: into VLAN {vlan}; if it is a trunk, this VLAN too"
+            text = (
+                f"move the port connected to {name} into VLAN {vlan}; if the port is a trunk, "
+                "add this VLAN to it"
+            )
             found[switch] = (*found.get(switch, ()), text)
     return found
 

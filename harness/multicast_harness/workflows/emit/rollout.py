@@ -23,10 +23,10 @@ from multicast_harness.workflows.emit.substitution import filling
 
 WITH_SOURCES = 3
 """The IGMP version without report suppression, in which every host reports."""
-_MOST_NAMED = 4
-_MEASURED = (
-    "Otherwise nodes behind such bridges lose multicast for up to 33 s, from 10 s after the first query on:",
-    "long enough for a cluster to fall apart, and for HA to fence nodes.",
+_MAX_NAMED = 4
+_OUTAGE_WARNING = (
+    "Otherwise, nodes behind these bridges lose multicast for up to 33 s, from 10 s after the first query.",
+    "That is long enough for the cluster to split and for HA to fence nodes.",
 )
 
 
@@ -42,15 +42,15 @@ def _bridges(plan: Plan) -> tuple[str, ...]:
 
 def _new_queriers(before: Plan | None, after: Plan) -> frozenset[str]:
     """Return the switches with a newly enabled querier that uses a version older than IGMPv3."""
-    old = {one.name for one in _asking(before)} if before is not None else set()
+    old = {one.name for one in _querier_switches(before)} if before is not None else set()
     return frozenset(
         one.chassis
-        for one in _asking(after)
+        for one in _querier_switches(after)
         if one.querier_ready[Dialect.IGMP].version < WITH_SOURCES and one.name not in old
     )
 
 
-def _asking(plan: Plan) -> Iterator[PlanSwitch]:
+def _querier_switches(plan: Plan) -> Iterator[PlanSwitch]:
     for one in plan.switches:
         if not one.is_bond and one.behaviour[Dialect.IGMP].querier is not None:
             yield one
@@ -67,7 +67,7 @@ class Prepared:
 
 def bridges_off() -> Prepared:
     """Return the command that disables snooping on a node's bridge."""
-    (way, *_) = data.platform(data.LINUX_BRIDGE).ways(Kind.SNOOPING_OFF)
+    (way, *_) = data.required_ways(data.LINUX_BRIDGE, Kind.SNOOPING_OFF)
     values = filling(Setting(key="snooping"))
     return Prepared(lines=(values.fill(way.lines),), undo=(values.fill(way.undo),), verified=way.verified)
 
@@ -125,18 +125,24 @@ def caution(
     parts = tuple(part for part in parts if not asking.isdisjoint(part.devices))
     if not any(part.steps.steps or part.steps.without for part in parts):
         return
-    first, more = _bridges(after)[:_MOST_NAMED], len(_bridges(after)) - _MOST_NAMED
+    first, more = _bridges(after)[:_MAX_NAMED], len(_bridges(after)) - _MAX_NAMED
     snooping = ", ".join(first) + (f" and {more} more" if more > 0 else "")
     yield (
-        f"Do this first, since the Linux bridges {snooping} snoop and the querier asks with IGMPv2:"
+        "Do this first, "
+        f"because the querier uses IGMPv2 and snooping is enabled on the Linux bridges {snooping}:"
         if snooping
-        else "If the nodes have Linux bridges that snoop, as under Proxmox VE, do this first:"
+        else "If the nodes have Linux bridges with snooping enabled, as on Proxmox VE, do this first:"
     )
-    choices = [("switch snooping off on each node's bridge, BRIDGE (such as vmbr0)", bridges_off())]
+    choices = [
+        (
+            "disable snooping on each node's bridge (replace BRIDGE with its name, such as vmbr0)",
+            bridges_off(),
+        )
+    ]
     if version_3_heals and (newer := version_3(parts)) is not None:
-        choices.insert(0, ("let the querier ask with IGMPv3", newer))
+        choices.insert(0, ("configure the querier to use IGMPv3", newer))
     for number, (what, prepared) in enumerate(sorted(choices, key=lambda one: not one[1].verified)):
         yield f"     {'or ' if number else ''}{what}{'' if prepared.verified else ' (unverified)'}:"
         yield from (f"       {line}" for line in prepared.lines)
-    yield from (f"     {line}" for line in _MEASURED)
+    yield from (f"     {line}" for line in _OUTAGE_WARNING)
     yield ""

@@ -14,11 +14,11 @@ from multicast_harness.scenario.storm_control import EVERY_PORT
 from multicast_harness.scenario.switches import MldSettings, Switch, SwitchSettings
 
 Value = bool | int | float | str
-_NO_SETTINGS = frozenset(
+_IGNORED_KEYS = frozenset(
     {"profile", "emulated", "count", "vlans", "vlan_snooping", "name", "address", "mtu", "bond"}
 )
-_BY_THEMSELVES = frozenset({"snooping", "querier", "mld", "storm_control", "static_groups"})
-_OF_PORTS = ("router_ports", "fast_leave_ports", "no_unregistered_ports")
+_HANDLED_SEPARATELY = frozenset({"snooping", "querier", "mld", "storm_control", "static_groups"})
+_PORT_LISTS = ("router_ports", "fast_leave_ports", "no_unregistered_ports")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -64,7 +64,7 @@ def _of_domain(layers: tuple[SwitchSettings, ...], vlan: int | None, *, is_one: 
     """
     found: Settings = {}
     for layer in layers:
-        own = dict(_written(layer, vlan))
+        own = dict(_explicit_settings(layer, vlan))
         keys = {setting.key for setting in own}  # a port list replaces the inherited list
         found = {setting: value for setting, value in found.items() if setting.key not in keys} | own
     if found.get(Setting(key="querier", vlan=vlan)) is not True:
@@ -75,7 +75,7 @@ def _of_domain(layers: tuple[SwitchSettings, ...], vlan: int | None, *, is_one: 
     return found
 
 
-def _written(layer: SwitchSettings, vlan: int | None) -> Iterator[tuple[Setting, Value]]:
+def _explicit_settings(layer: SwitchSettings, vlan: int | None) -> Iterator[tuple[Setting, Value]]:
     """Yield the explicit settings of one layer."""
     if layer.snooping is not None:
         yield Setting(key="snooping", vlan=vlan), layer.snooping
@@ -90,9 +90,9 @@ def _written(layer: SwitchSettings, vlan: int | None) -> Iterator[tuple[Setting,
         for port, rate in limits.items():
             name = "" if port == EVERY_PORT else port
             yield Setting(key="storm_control", vlan=vlan, port=name), rate or False
-    for key in sorted(layer.model_fields_set - _NO_SETTINGS - _BY_THEMSELVES):
+    for key in sorted(layer.model_fields_set - _IGNORED_KEYS - _HANDLED_SEPARATELY):
         value = getattr(layer, key)
-        if key in _OF_PORTS:
+        if key in _PORT_LISTS:
             for port in value or ():
                 yield Setting(key=key, vlan=vlan, port=port), True
         elif value is not None:

@@ -13,9 +13,16 @@ from ipaddress import IPv4Network
 
 from multicast_harness.workflows.emit.model import OPPOSITE, Kind, Platform, Way
 from multicast_harness.workflows.emit.settings import Setting, Settings, Value
-from multicast_harness.workflows.emit.substitution import ANY_ADDRESS, Filling, filling, in_a_line, places
+from multicast_harness.workflows.emit.substitution import (
+    ANY_ADDRESS,
+    Filling,
+    filling,
+    in_a_line,
+    is_port_number,
+    places,
+)
 
-_SWITCHES: dict[str, tuple[Kind, Kind]] = {
+_TOGGLES: dict[str, tuple[Kind, Kind]] = {
     "snooping": (Kind.SNOOPING_ON, Kind.SNOOPING_OFF),
     "querier": (Kind.QUERIER_ON, Kind.QUERIER_OFF),
     "fast_leave": (Kind.FAST_LEAVE_ON, Kind.FAST_LEAVE_OFF),
@@ -35,7 +42,7 @@ _VALUES: dict[str, Kind] = {
     "mtu": Kind.MTU,
     "trunk": Kind.SOME_VLANS,
 }
-_AT_PORTS = frozenset({"fast_leave_ports", "no_unregistered_ports"})
+_PER_PORT = frozenset({"fast_leave_ports", "no_unregistered_ports"})
 """Settings that need a per-port command. A switch-wide command would affect other ports too."""
 _EVERYWHERE = {Kind.SNOOPING_ON: Kind.ALL_SNOOPING_ON, Kind.SNOOPING_OFF: Kind.ALL_SNOOPING_OFF}
 _WORDS = {
@@ -44,7 +51,7 @@ _WORDS = {
     "fast_leave_ports": "fast leave",
     "mtu": "MTU",
 }
-_NO_ADDRESS = "0.0.0.0"  # noqa: S104  a source address of queries, nothing is bound to it
+_NO_ADDRESS = "0.0.0.0"  # noqa: S104  a query source address, not a bind address
 _FIRST, _SNOOPING, _BEFORE, _QUERIER, _LAST = range(5)
 _STAGES = {
     Kind.SNOOPING_OFF: _FIRST,
@@ -111,7 +118,7 @@ class _Change:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _About:
+class _SwitchInfo:
     """Information about a switch other than its settings."""
 
     vlans: tuple[int, ...]
@@ -139,20 +146,21 @@ def steps_between(
 
     ``vlans`` are the VLANs of the switch, and ``names`` are their names on the switch.
     """
-    about = _About(vlans=vlans, names=names or {}, subnet=subnet, mtu_header=platform.mtu_header)
+    about = _SwitchInfo(vlans=vlans, names=names or {}, subnet=subnet, mtu_header=platform.mtu_header)
     steps: list[Step] = []
     without: list[str] = []
     for change in _changes(before, after):
         if platform.snoops_first and _is_idle(change, after):
             continue
-        made = _made(platform, change, after if change.new is not None else before, about)
+        made = _steps_for(platform, change, after if change.new is not None else before, about)
         if not made:
-            without.append(_without(platform, change))
+            without.append(_no_command_reason(platform, change))
         for step in made:
             opposite = next((one for one in steps if _undoes(step, one)), None)
             if opposite is not None:
                 without.append(
-                    f"{step.what}: all VLANs have one setting here, and {opposite.what} has its line"
+                    f"{step.what}: not possible, because this setting applies to all VLANs on this platform "
+                    f"and conflicts with {opposite.what}"
                 )
             elif all(step.lines != one.lines for one in steps):
                 steps.append(step)
@@ -198,7 +206,7 @@ def _stage(kind: Kind, platform: Platform) -> int:
 # --- one change ---------------------------------------------------------------------------------------------
 
 
-def _made(platform: Platform, change: _Change, within: Settings, about: _About) -> tuple[Step, ...]:
+def _steps_for(platform: Platform, change: _Change, within: Settings, about: _SwitchInfo) -> tuple[Step, ...]:
     """Return the step for a change, or one step per VLAN if the platform has no switch-wide command.
 
     Return an empty tuple if no command is known.
@@ -215,8 +223,8 @@ def _made(platform: Platform, change: _Change, within: Settings, about: _About) 
     elif is_whole and about.vlans:
         settings = [Setting(key="snooping", vlan=vlan) for vlan in about.vlans]
         changes = [_Change(setting=one, old=change.old, new=change.new) for one in settings]
-        return tuple(step for one in changes for step in _made(platform, one, within, about))
-    more = _lacking(change, about.vlans)
+        return tuple(step for one in changes for step in _steps_for(platform, one, within, about))
+    more = _missing_vlans(change, about.vlans)
     if more and (adding := platform.ways(Kind.MORE_VLANS)):
         return (made_of(platform, adding, filling(setting, more), Kind.MORE_VLANS, words(setting, more)),)
     ways = _ways(platform, kind, setting)
@@ -225,7 +233,7 @@ def _made(platform: Platform, change: _Change, within: Settings, about: _About) 
     address = str(within.get(Setting(key="querier.address", vlan=setting.vlan), ""))
     values = about.filling(setting, value, address)
     if change.new is None:
-        ways, kind = tuple(way.taken_back() for way in ways), _back(kind)
+        ways, kind = tuple(way.taken_back() for way in ways), _reverse_kind(kind)
     elif change.old not in {None, _NO_ADDRESS} and setting.key in _VALUES:
         old = about.filling(setting, change.old, str(change.old))
         ways = tuple(_with_undo(way, old) for way in ways)
@@ -233,7 +241,7 @@ def _made(platform: Platform, change: _Change, within: Settings, about: _About) 
     return (replace(made, vlan=setting.vlan),)
 
 
-def _lacking(change: _Change, vlans: tuple[int, ...]) -> str:
+def _missing_vlans(change: _Change, vlans: tuple[int, ...]) -> str:
     """Return the VLANs to add to a trunk. A real trunk may also carry VLANs that the scenario omits."""
     if change.setting.key != "trunk" or change.new is not None:
         return ""
@@ -247,8 +255,8 @@ def _is_unknown_version(platform: Platform, change: _Change) -> bool:
 
 
 def _kind(setting: Setting, value: Value) -> Kind | None:
-    if setting.key in _SWITCHES:
-        return _SWITCHES[setting.key][0 if value else 1]
+    if setting.key in _TOGGLES:
+        return _TOGGLES[setting.key][0 if value else 1]
     if setting.key == "unregistered":
         return Kind.UNREGISTERED_FLOODED if value == "flood" else Kind.UNREGISTERED_RESTRICTED
     if setting.key == "storm_control":
@@ -263,12 +271,12 @@ def _ways(platform: Platform, kind: Kind, setting: Setting) -> tuple[Way, ...]:
         return tuple(
             way for way in platform.ways(Kind.QUERIER_ON) if "address" in places(way.lines + way.clicks)
         )
-    if setting.key in _AT_PORTS:
+    if setting.key in _PER_PORT:
         return tuple(way for way in found if "port" in places(way.lines))
     return found
 
 
-def _back(kind: Kind) -> Kind:
+def _reverse_kind(kind: Kind) -> Kind:
     """Return the kind of the reversed change, which determines its position in the order."""
     return OPPOSITE.get(kind, kind)
 
@@ -316,7 +324,7 @@ def words(setting: Setting, value: Value | None) -> str:
     parts = [name, setting.group]
     match value:
         case None:
-            parts.append("taken back" if setting.port else "as shipped")
+            parts.append("removed" if setting.port else "reset to the default")
         case str() if value == ANY_ADDRESS:
             pass
         case bool():
@@ -326,17 +334,22 @@ def words(setting: Setting, value: Value | None) -> str:
         case _:
             parts.append(str(value))
     parts += [
-        f"at {in_a_line(setting.port)}" if setting.port else "",
+        f"on {_port_name(setting.port)}" if setting.port else "",
         f"in VLAN {setting.vlan}" if setting.vlan else "",
     ]
     return " ".join(part for part in parts if part)
 
 
-def _without(platform: Platform, change: _Change) -> str:
+def _port_name(port: str) -> str:
+    """Describe a port, which the scenario identifies by its number or by its neighbour."""
+    return f"port {in_a_line(port)}" if is_port_number(port) else f"the port to {in_a_line(port)}"
+
+
+def _no_command_reason(platform: Platform, change: _Change) -> str:
     what = words(change.setting, change.new)
     if change.setting.key.startswith("querier") and platform.no_querier:
         return f"{what}: {platform.no_querier}"
     if _is_unknown_version(platform, change):
         known = " or ".join(f"IGMPv{version}" for version in platform.versions)
-        return f"{what}: it asks with {known} only"
-    return f"no line is known for {what}"
+        return f"{what}: this platform's querier supports only {known}"
+    return f"no command is known for {what}"

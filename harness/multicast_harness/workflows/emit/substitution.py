@@ -13,24 +13,29 @@ from ipaddress import IPv4Address, IPv4Network
 
 from multicast_harness.workflows.emit.settings import Setting, Value
 
-_PLACE = re.compile(r"\{(\w+)\}")
+_FIELD = re.compile(r"\{(\w+)\}")
 _NUMBERED = re.compile(r"(?:.*:)?p\d+")
-_NOT_IN_WORDS = re.compile(r"[^A-Z0-9]+")
-_UNKNOWN = {
-    "vlan": ("VLAN-ID", "the number of the cluster's VLAN"),
-    "vlans": ("VLANS", "the VLANs that the trunk carried before"),
-    "vlan_name": ("VLAN-NAME", "the name that the switch has for the VLAN"),
-    "address": ("ADDRESS", "an unused address of the VLAN's subnet, from which the queries come"),
-    "address6": ("ADDRESS6", "a link-local address, from which the queries come"),
-    "mask": ("MASK", "the mask of the VLAN's subnet"),
+_NON_ALPHANUMERIC = re.compile(r"[^A-Z0-9]+")
+_PLACEHOLDERS = {
+    "vlan": ("VLAN-ID", "the ID of the cluster's VLAN"),
+    "vlans": ("VLANS", "the VLANs that the trunk carried before the change"),
+    "vlan_name": ("VLAN-NAME", "the name of the VLAN on the switch"),
+    "address": ("ADDRESS", "an unused address in the VLAN's subnet, to use as the source of queries"),
+    "address6": ("ADDRESS6", "a link-local address to use as the source of queries"),
+    "mask": ("MASK", "the subnet mask of the VLAN"),
     "prefix": ("LENGTH", "the prefix length of the VLAN's subnet"),
-    "port": ("PORT", "the port, as the switch calls it; once for each port that is meant"),
-    "interface": ("INTERFACE", "the interface in the cluster's network"),
+    "port": ("PORT", "the name of the port on the switch; repeat the command for each affected port"),
+    "interface": ("INTERFACE", "the interface connected to the cluster network"),
     "bond": ("BOND", "the bond's name, such as bond0"),
     "bridge": ("BRIDGE", "the bridge's name, such as vmbr0"),
-    "limit": ("LIMIT", "the limit in the unit of this platform; the scenario has packets a second"),
-    "version": ("VERSION", "the value from before"),
+    "limit": (
+        "LIMIT",
+        "the rate limit in this platform's unit; the scenario specifies it in packets per second",
+    ),
+    "version": ("VERSION", "the previous version setting"),
 }
+GENERAL_FIELDS = frozenset(_PLACEHOLDERS)
+"""The fields that any template may use, because they fall back to a placeholder."""
 ANY_ADDRESS = ""
 """The value for a querier that needs an address, where any address will do."""
 _VLAN_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
@@ -46,15 +51,15 @@ class Filling:
 
     def fill(self, text: str) -> str:
         """Return a template with its fields filled in."""
-        return _PLACE.sub(lambda match: self._value(match[1]), text)
+        return _FIELD.sub(lambda match: self._value(match[1]), text)
 
     def _value(self, name: str) -> str:
-        return self.values[name] if name in self.values else _UNKNOWN[name][0]
+        return self.values[name] if name in self.values else _PLACEHOLDERS[name][0]
 
     def explained(self, texts: Iterable[str]) -> dict[str, str]:
         """Return the upper-case placeholders that these templates will contain, each with its explanation."""
-        names = dict.fromkeys(name for text in texts for name in _PLACE.findall(text))
-        unknown = dict(_UNKNOWN[name] for name in names if name not in self.values)
+        names = dict.fromkeys(name for text in texts for name in _FIELD.findall(text))
+        unknown = dict(_PLACEHOLDERS[name] for name in names if name not in self.values)
         return unknown | {
             self.values[name]: self.meaning[name]
             for name in names
@@ -72,9 +77,14 @@ def in_a_line(name: str) -> str:
     return name if _TEXT.fullmatch(name) else ascii(name)
 
 
+def is_port_number(name: str) -> bool:
+    """Return whether a port is identified by its number, such as ``p3``, rather than by its neighbour."""
+    return _NUMBERED.fullmatch(name) is not None
+
+
 def places(text: str) -> set[str]:
     """Return the names of the fields in a template."""
-    return set(_PLACE.findall(text))
+    return set(_FIELD.findall(text))
 
 
 def filling(
@@ -98,7 +108,7 @@ def filling(
         if _VLAN_NAME.fullmatch(vlan_name):
             found["vlan_name"] = vlan_name
         else:
-            meaning["vlan_name"] = f"the name that the switch has for VLAN {setting.vlan}"
+            meaning["vlan_name"] = f"the name of VLAN {setting.vlan} on the switch"
     if setting.port:
         found["port"], meaning["port"] = _port(setting.port)
     if setting.group:
@@ -108,8 +118,8 @@ def filling(
     if subnet is not None:
         found |= {"mask": str(subnet.netmask), "prefix": str(subnet.prefixlen)}
         if not address:
-            found["address"] = _UNKNOWN["address"][0]
-            meaning["address"] = f"an unused address of {subnet}, from which the queries come"
+            found["address"] = _PLACEHOLDERS["address"][0]
+            meaning["address"] = f"an unused address in {subnet}, to use as the source of queries"
     if value is not None and not isinstance(value, bool):
         found |= _numbers(setting.key, value, mtu_header)
     return Filling(values=found, meaning=meaning)
@@ -134,11 +144,11 @@ def _numbers(key: str, value: Value, mtu_header: int) -> dict[str, str]:
 
 def _port(name: str) -> tuple[str, str]:
     """Return a placeholder and its explanation for a port identified by its number or its neighbour."""
-    word = f"PORT-{_NOT_IN_WORDS.sub('-', name.upper()).strip('-')}"
+    word = f"PORT-{_NON_ALPHANUMERIC.sub('-', name.upper()).strip('-')}"
     shown = in_a_line(name)
-    if _NUMBERED.fullmatch(name):
-        return word, f"the port that the scenario calls {shown}"
-    return word, f"the port that leads to {shown}"
+    if is_port_number(name):
+        return word, f"the port named {shown} in the scenario"
+    return word, f"the port connected to {shown}"
 
 
 def _mac(group: str) -> str:

@@ -10,7 +10,7 @@ from multicast_harness.workflows.emit.network import Part
 from multicast_harness.workflows.emit.steps import Step
 from multicast_harness.workflows.emit.substitution import in_words
 
-_WAIT = "   wait until the querier has asked again, and look at the proof, before you go on"
+_WAIT = "   wait for the querier's next query and verify the previous step before you continue"
 _RESTRICTING = frozenset(
     {Kind.SNOOPING_ON, Kind.ALL_SNOOPING_ON, Kind.UNREGISTERED_RESTRICTED, Kind.FAST_LEAVE_ON}
 )
@@ -29,7 +29,7 @@ def shown(parts: Iterable[Part]) -> Iterator[str]:
                 names |= other.names
     if names:
         yield ""
-        yield "In capitals, what the scenario does not say:"
+        yield "Replace these placeholders, whose values the scenario does not specify:"
         yield from (f"  {name}: {meaning}" for name, meaning in names.items())
 
 
@@ -39,7 +39,7 @@ def _part(part: Part) -> Iterator[str]:
     else:
         yield f"{part.device}: {part.title}"
         if part.steps.steps:
-            yield f"  typed {in_words(part.platform.typed)}"
+            yield f"  make these changes {in_words(part.platform.typed)}"
     has_querier = False
     for number, step in enumerate(part.steps.steps, 1):
         if has_querier and step.kind in _RESTRICTING:
@@ -49,33 +49,33 @@ def _part(part: Part) -> Iterator[str]:
         yield from _step(part, number, step)
     yield from (f"  {reason}" for reason in part.steps.without)
     if part.shipped:
-        yield f"  as delivered, so without a line: {', '.join(part.shipped)}"
+        yield f"  no command is needed for these default settings: {', '.join(part.shipped)}"
     if not (part.steps.steps or part.steps.without or part.shipped):
-        yield "  nothing is set: it is as delivered"
+        yield "  no commands are needed; this device uses its factory defaults"
     if len(part.steps.steps) > 1:
-        yield "  back: the undo of the last step first"
+        yield "  to roll back, undo the steps in reverse order"
 
 
 def _step(part: Part, number: int, step: Step) -> Iterator[str]:
-    yield f"{number:2}. {step.what}{_doubt(step)}"
+    yield f"{number:2}. {step.what}{_qualifiers(step)}"
     yield from (f"       {line}" for line in step.lines)
     if step.keep and part.platform is not None:
-        yield f"     to keep it, {in_words(part.platform.kept_in)}:"
+        yield f"     to make the change persistent, add this {in_words(part.platform.kept_in)}:"
         yield from (f"       {line}" for line in step.keep)
     yield "     undo:" + (f" {step.undo[0]}" if len(step.undo) == 1 else "")
     yield from (f"       {line}" for line in step.undo if len(step.undo) > 1)
-    yield f"     proof: {step.proof}" + (f', with "{step.shows}"' if step.shows else "")
+    yield f"     verify: {step.proof}" + (f' (look for "{step.shows}")' if step.shows else "")
     if step.watch:
-        yield f"     watch out: {step.watch}"
+        yield f"     note: {step.watch}"
     for other in step.others:
-        yield f"     or{_doubt(other)}:"
+        yield f"     or{_qualifiers(other)}:"
         yield from (f"       {line}" for line in other.lines)
         if other.watch:
-            yield f"     watch out: {other.watch}"
+            yield f"     note: {other.watch}"
 
 
-def _doubt(step: Step) -> str:
-    clicks = ", by clicks" if step.by_clicks else ""
+def _qualifiers(step: Step) -> str:
+    clicks = ", in the web interface" if step.by_clicks else ""
     return clicks if step.verified else f"{clicks} (unverified)"
 
 

@@ -23,7 +23,7 @@ SPEEDS = (100.0, 30.0, 20.0, 10.0, 5.0, 2.0, 1.0)
 """The speeds to try, in order. The first one that the backend supports is used."""
 
 _SHORTEST_S = 300.0
-_BEHIND_S = 40.0
+_MARGIN_S = 40.0
 """How long a lab keeps running after all timers have expired."""
 _LAST_QUERY_BY_S = 50.0
 
@@ -58,8 +58,8 @@ def write_scenario(situation: Situation, profile: Profile, reference: str, folde
     text = Template((FOLDER / f"{situation.name}.yaml").read_text(encoding="utf-8")).substitute(
         profile=reference,
         speed="100",
-        long=f"{ages_s + _BEHIND_S:g}s",
-        longer=f"{ages_s + _BEHIND_S + _LAST_QUERY_BY_S:g}s",
+        long=f"{ages_s + _MARGIN_S:g}s",
+        longer=f"{ages_s + _MARGIN_S + _LAST_QUERY_BY_S:g}s",
     )
     path = folder / f"{profile.name}-{situation.name}.scenario.yaml"
     write_output(path, text, inputs=[Path(reference)])

@@ -1,4 +1,4 @@
-# A querier is known; n1 sends to groups that nobody joined. n2 is the only member of the only group with one.
+# A querier is present. n2 is the only member of one group, and n1 also sends to four groups without members.
 scenario: "Groups without members: ${profile}"
 source: "RFC 4541 section 2.1.2, RFC 1112 section 6.4: 32 groups share a MAC address"
 speed: 10

@@ -1,6 +1,6 @@
-# Members on one switch that snoops, and nobody queries.
-scenario: "One switch, nobody queries: ${profile}"
-source: "RFC 4541 section 2.1: what a snooping switch does without a querier"
+# All members are on one snooping switch, and there is no querier.
+scenario: "One switch, no querier: ${profile}"
+source: "RFC 4541 section 2.1: behaviour of a snooping switch without a querier"
 speed: ${speed}
 duration: ${long}
 network:

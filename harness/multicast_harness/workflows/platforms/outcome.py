@@ -16,7 +16,7 @@ from multicast_harness.plan.types.model import ActionKind, PeerKind, Plan, PlanS
 SAME_S = 15.0
 """Shorter intervals are ignored and closer changes count as simultaneous, as hosts respond at random times.
 """
-_ALMOST_ALL, _HARDLY_ANY = 0.98, 0.02
+_ALMOST_ALL, _ALMOST_NONE = 0.98, 0.02
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -111,7 +111,7 @@ def _pair_in_words(intervals: tuple[Interval, ...], last_query_s: float | None) 
         case (Interval(heard=False),):
             return "nothing"
         case (Interval(heard=True, until_s=until_s), Interval()):
-            return f"dies {_moment(until_s, last_query_s)}"
+            return f"dies {_format_time(until_s, last_query_s)}"
         case (Interval(heard=False, until_s=until_s), Interval()):
             return f"nothing until {_rounded(until_s)}"
         case _:
@@ -120,7 +120,7 @@ def _pair_in_words(intervals: tuple[Interval, ...], last_query_s: float | None) 
             return f"{'works' if intervals[0].heard else 'nothing at first'}, gaps of {lengths}"
 
 
-def _moment(at_s: float, last_query_s: float | None) -> str:
+def _format_time(at_s: float, last_query_s: float | None) -> str:
     if last_query_s is None:
         return f"at {_rounded(at_s)}"
     return f"{_rounded(at_s - last_query_s)} after the last query"
@@ -137,9 +137,9 @@ def _flooding(history: History, plan: Plan, stream: PlanStream) -> Iterator[str]
     shares = [_flooded(history, stream, guest) for guest in guests]
     if all(last >= _ALMOST_ALL and first >= _ALMOST_ALL for first, last in shares):
         yield "floods"
-    elif any(last > _HARDLY_ANY for _, last in shares):
-        yield "floods in the end"
-    elif any(first > _HARDLY_ANY for first, _ in shares):
+    elif any(last > _ALMOST_NONE for _, last in shares):
+        yield "floods eventually"
+    elif any(first > _ALMOST_NONE for first, _ in shares):
         yield "floods at first"
 
 
@@ -159,16 +159,16 @@ def _receivers(history: History, stream: PlanStream) -> str:
     reached = {
         host.name
         for host in history.plan.hosts
-        if (row := flow.flooded.get(host.name)) is not None and row.count(0) <= _HARDLY_ANY * len(row)
+        if (row := flow.flooded.get(host.name)) is not None and row.count(0) <= _ALMOST_NONE * len(row)
     }
     routers = {host.name for host in history.plan.hosts if host.kind is PeerKind.ROUTER}
     nodes = {host.name for host in history.plan.nodes} - {sender}
     members = {name for one in history.plan.streams for name in one.receivers}
     if nodes <= reached:
-        return "everybody"
+        return "all nodes"
     told = []
     if members & reached:
-        told.append("the members of the other")
+        told.append("members of the other group")
     if routers & reached:
         told.append("router ports")
-    return " and ".join(told) or "nobody"
+    return " and ".join(told) or "no hosts"

@@ -1,6 +1,6 @@
 # The only querier, a router on the first of two switches, stops after its second query.
-scenario: "The querier dies: ${profile}"
-source: "Proxmox forum 23795: one querier, and its switch fails"
+scenario: "The querier fails: ${profile}"
+source: "Proxmox forum 23795: the switch with the only querier fails"
 speed: ${speed}
 duration: ${longer}
 network:

@@ -24,7 +24,7 @@ def text(rows: Sequence[Row]) -> str:
     width = max(map(len, HEADINGS))
     blocks = []
     for row in rows:
-        lines = [f"{row.profile.name}: {row.profile.title}; {_as_shipped(row.profile)}"]
+        lines = [f"{row.profile.name}: {row.profile.title}; {_defaults(row.profile)}"]
         lines += [
             f"  {heading:{width}}  {cell}" for heading, cell in zip(HEADINGS, row.cells, strict=True) if cell
         ]
@@ -42,11 +42,11 @@ def text(rows: Sequence[Row]) -> str:
 
 def markdown(rows: Sequence[Row]) -> str:
     """Format a Markdown table with one row per platform."""
-    head = ("profile", "as shipped", *HEADINGS, "not verified", "inherited")
+    head = ("profile", "defaults", *HEADINGS, "not verified", "inherited")
     lines = [_line(head), _line(["---"] * len(head))]
     for row in rows:
         doubts = (_listed(row.profile.unverified()), _bases(row.profile))
-        lines.append(_line((row.profile.name, _as_shipped(row.profile), *row.cells, *doubts)))
+        lines.append(_line((row.profile.name, _defaults(row.profile), *row.cells, *doubts)))
     return "\n".join(lines)
 
 
@@ -64,9 +64,9 @@ def data(rows: Sequence[Row]) -> list[dict[str, object]]:
     ]
 
 
-def _as_shipped(profile: Profile) -> str:
-    snoops = "snoops" if profile.snooping else "does not snoop"
-    return f"{snoops}, {'queries' if profile.querier else 'no querier'}"
+def _defaults(profile: Profile) -> str:
+    snoops = "snooping on" if profile.snooping else "snooping off"
+    return f"{snoops}, {'querier on' if profile.querier else 'querier off'}"
 
 
 def _listed(settings: tuple[str, ...]) -> str:

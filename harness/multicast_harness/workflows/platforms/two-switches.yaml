@@ -1,6 +1,6 @@
-# Members on both of two switches that snoop, and nobody queries.
-scenario: "Two switches, nobody queries: ${profile}"
-source: "Cisco document 68131: members on two switches of one VLAN"
+# The members are spread over two snooping switches, and there is no querier.
+scenario: "Two switches, no querier: ${profile}"
+source: "Cisco document 68131: members on two switches in the same VLAN"
 speed: ${speed}
 duration: ${long}
 network:

@@ -1,6 +1,6 @@
-# A device on the first of two switches queries from 0.0.0.0, as bridges and proxies do.
+# A device on the first of two switches sends queries from 0.0.0.0, as bridges and proxies do.
 scenario: "A querier without an address: ${profile}"
-source: "RFC 4541 section 2.1.1 (2): no router port is learnt from a query of 0.0.0.0"
+source: "RFC 4541 section 2.1.1 (2): a query from 0.0.0.0 does not create a router port"
 speed: ${speed}
 duration: ${long}
 network:

@@ -33,7 +33,7 @@ def read_snapshots(old: Path, new: Path) -> tuple[list[InputFile], list[InputFil
 
 def _require_configuration(path: Path, files: list[InputFile]) -> None:
     if not any(file.configurations for file in files):
-        raise InputFileError(f"{path} has no configuration that is known")
+        raise InputFileError(f"{path} contains no recognised configuration")
 
 
 def _switch_platform(file: InputFile) -> str:

@@ -17,6 +17,7 @@ def scenarios(names: Sequence[str]) -> str:
 def overwritten_failures(folder: Path, names: Sequence[str]) -> str:
     """Return the warning for a record that replaced the failures of a different command."""
     return (
-        f"the record in {folder} replaced one in which {scenarios(names)} did not pass, with other files or "
-        "options; to merge the results of several commands, give each command a separate folder"
+        f"the shard record in {folder} overwrote the record of a command with different files or options, "
+        f"in which {scenarios(names)} did not pass; to merge the results of several commands, "
+        "give each command a separate folder"
     )

@@ -49,7 +49,7 @@ def search(folders: Sequence[Path]) -> Search:
                 found.unsharded.append(folder)
         if not has_shard:
             found.unusable.setdefault(
-                top, f"{top} contains no shard record ({NAME}): run that job again, or leave the folder out"
+                top, f"{top} contains no shard record ({NAME}); run that job again, or omit this folder"
             )
     # A user's own folder for a job's artifact may be named like the shard folder inside it.
     for folder in {parent for file in found.files for parent in file.parents[1:]}:
@@ -60,7 +60,7 @@ def search(folders: Sequence[Path]) -> Search:
 
 def _readable(top: Path, found: Search) -> Iterator[tuple[Path, list[str]]]:
     def unreadable(error: OSError) -> None:
-        message = f"{error.filename} cannot be read ({error.strerror}): make it readable, or remove it"
+        message = f"{error.filename} cannot be read ({error.strerror}); make it readable, or remove it"
         found.unusable[Path(error.filename)] = message
 
     return walk(top, unreadable)
@@ -69,7 +69,7 @@ def _readable(top: Path, found: Search) -> Iterator[tuple[Path, list[str]]]:
 def _add_shard(found: Search, folder: Path, names: Sequence[str]) -> None:
     if NAME not in names:
         found.unusable[folder] = (
-            f"{folder} has no {NAME}, because its job ended before it ran any scenario or the file was lost: "
+            f"{folder} has no {NAME}, because its job ended before it ran any scenario or the file was lost; "
             "check the job's log and run it again"
         )
         return
@@ -83,4 +83,7 @@ def _add_shard(found: Search, folder: Path, names: Sequence[str]) -> None:
     found.records.append(record)
     # If a result is missing too, the merge reports that the shard ended early.
     if record.damaged_lines and record.ran.keys() >= set(record.own):
-        found.unusable[file] = f"{file}:{record.damaged_lines[0]}:1: is damaged: run that shard again"
+        found.unusable[file] = (
+            f"{file}:{record.damaged_lines[0]}:1: this line of the shard record is damaged; "
+            "run that shard again"
+        )

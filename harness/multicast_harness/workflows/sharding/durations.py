@@ -25,12 +25,12 @@ from multicast_harness.plan.types.model import Plan
 
 MOST_ENTRIES = 10_000
 """Above this limit the longest entries are kept, since they matter most for balancing the shards."""
-_WHAT = "how many seconds runs took, for mcast run --shard"
+_MARKER = "how many seconds runs took, for mcast run --shard"
 """A marker in every durations file, which ensures that no other file is overwritten."""
-_MOST_BYTES = 16 << 20
+_MAX_BYTES = 16 << 20
 """Far more than ``MOST_ENTRIES`` entries need."""
 _LOCK_LIMIT_S = 5.0
-_LOOKS_EVERY_S = 0.01
+_POLL_INTERVAL_S = 0.01
 
 
 class _UnusableError(Exception):
@@ -87,7 +87,7 @@ def took_s(outcome: Outcome) -> float:
 def read(file: Path | None) -> Durations:
     """Read a durations file. The result is empty if ``file`` is None, missing or damaged."""
     if file is None:
-        return Durations(file=None, seconds={}, problem="no file with those of earlier runs was named")
+        return Durations(file=None, seconds={}, problem="no durations file was specified")
     try:
         return Durations(file=file, seconds=_entries(file))
     except _UnusableError as error:
@@ -103,20 +103,20 @@ def _entries(file: Path) -> dict[str, float]:
         entries = json.loads(content)["seconds"].items()  # detects the encoding of bytes
         return {name: float(value) for name, value in entries if _is_duration(value)}
     except (ValueError, KeyError, TypeError, AttributeError, RecursionError, OverflowError) as error:
-        raise _UnusableError(f"{file} is damaged, or no file of durations") from error
+        raise _UnusableError(f"{file} is damaged or is not a durations file") from error
 
 
 def _content(file: Path) -> bytes:
     """Return the contents of a file, or no bytes if it is missing. Raises _UnusableError."""
     try:
         with file.open("rb") as there:
-            content = there.read(_MOST_BYTES + 1)
+            content = there.read(_MAX_BYTES + 1)
     except FileNotFoundError:
         return b""
     except OSError as error:
         raise _UnusableError(f"{file} cannot be read: {error.strerror}") from error
-    if len(content) > _MOST_BYTES:
-        raise _UnusableError(f"{file} is too big for a file of durations (over {_MOST_BYTES >> 20} MiB)")
+    if len(content) > _MAX_BYTES:
+        raise _UnusableError(f"{file} is too large for a durations file (over {_MAX_BYTES >> 20} MiB)")
     return content
 
 
@@ -130,7 +130,7 @@ def enter(file: Path, new: Mapping[str, float]) -> str:
     except _UnusableError as error:
         return str(error)
     except OSError as error:
-        return f"{file} cannot be written, so durations are not kept: {error.strerror}"
+        return f"{file} cannot be written, so the durations were not saved: {error.strerror}"
 
 
 def _enter(file: Path, new: Mapping[str, float]) -> str:
@@ -138,13 +138,13 @@ def _enter(file: Path, new: Mapping[str, float]) -> str:
     if place.exists() and not (place.is_file() or place.is_dir()):  # /dev/null discards the durations
         return ""
     with _locked(place.parent):
-        _refuse_others(file)
+        _require_durations_file(file)
         there = read(file)
         entries = dict(there.seconds)
         entries.update({name: round(took_s, 3) for name, took_s in new.items()})
         text = _text(_longest(entries, new))
         write_atomically(place, text.encode("utf-8", errors="backslashreplace"))  # names may be any bytes
-    return f"{there.problem}; it was begun anew" if there.problem else ""
+    return f"{there.problem}; it was replaced with a new file" if there.problem else ""
 
 
 def _longest(entries: dict[str, float], new: Mapping[str, float]) -> dict[str, float]:
@@ -157,15 +157,15 @@ def _longest(entries: dict[str, float], new: Mapping[str, float]) -> dict[str, f
 
 def _text(entries: Mapping[str, float]) -> str:
     """Serialise the entries one per line and sorted by name, so that versions are easy to compare."""
-    data = {"what": _WHAT, "seconds": dict(sorted(entries.items()))}
+    data = {"what": _MARKER, "seconds": dict(sorted(entries.items()))}
     return json.dumps(data, indent=1, ensure_ascii=False) + "\n"
 
 
-def _refuse_others(file: Path) -> None:
+def _require_durations_file(file: Path) -> None:
     """Raise _UnusableError if the file is not a durations file. A damaged durations file is accepted."""
     content = _content(file).replace(b"\0", b"")  # lets the marker match in UTF-16 too
-    if content.strip() and _WHAT.encode() not in content:
-        raise _UnusableError(f"{file} is no file of durations, and is left as it is")
+    if content.strip() and _MARKER.encode() not in content:
+        raise _UnusableError(f"{file} is not a durations file and was left unchanged")
 
 
 def _is_duration(value: object) -> bool:
@@ -182,7 +182,7 @@ def _locked(folder: Path) -> Iterator[None]:
     end_s = time.monotonic() + _LOCK_LIMIT_S
     with suppress(OSError):  # file systems without locks
         while (lock := try_lock(folder)) is None and time.monotonic() < end_s:
-            time.sleep(_LOOKS_EVERY_S)
+            time.sleep(_POLL_INTERVAL_S)
     try:
         yield
     finally:

@@ -35,7 +35,7 @@ class Part:
         expected_s = {name: durations.expected_s(name, *run) for name, run in selection.items()}
         parts = cut(expected_s, self.shard.of)
         self.own = frozenset(parts[self.shard.number - 1])
-        self.told = self._told(expected_s, durations)
+        self.told = self._summary(expected_s, durations)
         if records:
             self.recorder.begin(self.shard, parts, self._settings(selection))
         if overwritten := self.recorder.overwritten:
@@ -48,11 +48,17 @@ class Part:
             for name, (plan, _) in selection.items()
         }
 
-    def _told(self, expected_s: Mapping[str, float], durations: Durations) -> str:
+    def _summary(self, expected_s: Mapping[str, float], durations: Durations) -> str:
         count = len(expected_s)
         if not self.own:
-            return f"shard {self.shard} is empty: other shards run all that was chosen ({count})"
-        return f"shard {self.shard} runs {len(self.own)} of {count}; {_cut_by(expected_s, durations)}"
+            return (
+                f"shard {self.shard} is empty, "
+                f"because all selected scenarios ({count}) are assigned to other shards"
+            )
+        return (
+            f"shard {self.shard} runs {len(self.own)} of {count} scenarios; "
+            f"{_durations_source(expected_s, durations)}"
+        )
 
 
 def _digest(file: Path) -> str:
@@ -64,12 +70,12 @@ def _digest(file: Path) -> str:
     return "file=" + hashlib.sha256(content.replace(b"\r\n", b"\n")).hexdigest()[:12]
 
 
-def _cut_by(expected_s: Mapping[str, float], durations: Durations) -> str:
+def _durations_source(expected_s: Mapping[str, float], durations: Durations) -> str:
     """Describe the source of the durations, which must be the same for all shards."""
     if durations.problem:
-        return f"durations are estimated, since {durations.problem}"
+        return f"durations are estimated because {durations.problem}"
     known = len(durations.seconds.keys() & expected_s.keys())
     if not known:
-        return f"durations are estimated, since {durations.file} has none of them"
-    rest = f" ({known} of {len(expected_s)}, others are estimated)" if known < len(expected_s) else ""
-    return f"durations are from {durations.file}{rest}, which must be the same for all shards"
+        return f"durations are estimated because {durations.file} has no entries for these scenarios"
+    rest = f" ({known} of {len(expected_s)}; the rest are estimated)" if known < len(expected_s) else ""
+    return f"durations were read from {durations.file}{rest}; all shards must use the same file"

@@ -64,7 +64,7 @@ def merge(records: Iterable[Record]) -> Merged:
         lost += (_never_ran(name, shard, there, settings.get(name, ())) for name, shard in nowhere.items())
         found = list(_problems(last, nowhere))
         if set(nowhere.values()) - {None, *there}:
-            found += _numbered_alike(selection)
+            found += _duplicate_shards(selection)
         prefix = _distinction(settings, groups) if found else ""
         problems += (prefix + problem for problem in found)
     runs = labelled([*made, *lost])
@@ -115,7 +115,7 @@ def _lost(records: Sequence[Record]) -> dict[str, Shard | None]:
 def _problems(records: Sequence[Record], lost: dict[str, Shard | None]) -> Iterator[str]:
     """Yield a message with a suggested fix for each inconsistency."""
     if len({record.cut for record in records}) > 1:
-        yield _differ(records, [name for name, shard in lost.items() if shard is None])
+        yield _partition_mismatch(records, [name for name, shard in lost.items() if shard is None])
     there = {record.shard for record in records}
     by_shard: dict[Shard, list[str]] = {}
     for name, shard in lost.items():
@@ -123,64 +123,71 @@ def _problems(records: Sequence[Record], lost: dict[str, Shard | None]) -> Itera
             by_shard.setdefault(shard, []).append(name)
     for shard, names in sorted(by_shard.items()):
         if shard in there:
-            yield f"shard {shard} ended early, without {scenarios(names)}: run that job again"
+            yield f"shard {shard} ended early and has no result for {scenarios(names)}; run that job again"
         else:
             yield (
-                f"shard {shard} is missing, with {scenarios(names)}: run that job again, and keep its folder "
-                "also when it fails"
+                f"shard {shard} is missing, so there is no result for {scenarios(names)}; "
+                "run that job again, "
+                "and keep its folder even if the job fails"
             )
 
 
-def _numbered_alike(selection: Sequence[Record]) -> Iterator[str]:
+def _duplicate_shards(selection: Sequence[Record]) -> Iterator[str]:
     """Yield a message for each shard that ran more than once, which may explain why others are missing."""
     for shard, count in sorted(Counter(record.shard for record in selection).items()):
         if count > 1:
-            yield f"shard {shard} ran {count} times: give each job a number of its own"
+            yield f"shard {shard} ran {count} times; give each job a different shard number"
 
 
-def _differ(records: Sequence[Record], nowhere: Sequence[str]) -> str:
+def _partition_mismatch(records: Sequence[Record], nowhere: Sequence[str]) -> str:
     """Return a message that the machines used different partitions, with the consequences and a fix."""
     groups: dict[Cut, list[Shard]] = {}
     for record in records:
         groups.setdefault(record.cut, []).append(record.shard)
-    who = ", others ".join(" and ".join(map(str, shards)) for shards in groups.values())
+    who = " versus ".join(" and ".join(map(str, shards)) for shards in groups.values())
     times = Counter(name for record in records for name in record.ran)
     twice = sorted(name for name, count in times.items() if count > 1)
     followed = "".join(
-        f"; {scenarios(names)} ran {where}"
-        for names, where in ((nowhere, "nowhere"), (twice, "more than once"))
+        f"; {scenarios(names)} {result}"
+        for names, result in ((nowhere, "did not run"), (twice, "ran more than once"))
         if names
     )
-    return f"the machines cut the scenarios differently (some {who}){followed}: {_cure(list(groups))}"
+    return f"the shards partitioned the scenarios differently ({who}){followed}; {_remedy(list(groups))}"
 
 
-def _cure(cuts: Sequence[Cut]) -> str:
+def _remedy(cuts: Sequence[Cut]) -> str:
     if len({len(cut) for cut in cuts}) > 1:
-        return "these are shards of different totals; remove those of an earlier run"
+        return (
+            "the records specify different shard totals, so remove any records left over from an earlier run"
+        )
     names = [{name for part in cut for name in part} for cut in cuts]
     only_some = sorted(set.union(*names) - set.intersection(*names))
     if only_some:
         return (
-            f"not all of them chose {scenarios(only_some)}; run all shards with the same files and options, "
-            "from the same folder of the project"
+            f"only some shards selected {scenarios(only_some)}, "
+            "so run all shards with the same files and options, "
+            "from the same project folder"
         )
     return (
-        "they knew different durations; give all of them the same file, best one that is in the repository "
-        "(--durations FILE), and run all shards again"
+        "the shards used different durations, so run them all again with the same --durations file, "
+        "ideally one that is committed to the repository"
     )
 
 
-def _why_not(shard: Shard | None, there: Set[Shard]) -> str:
+def _missing_reason(shard: Shard | None, there: Set[Shard]) -> str:
     """Return the reason why a run was not executed, worded to be understood from the report alone."""
     if shard is None:
-        return "it did not run: the machines cut the scenarios differently, and no shard took it"
-    what = "ended before it" if shard in there else "is missing"
-    return f"it did not run: shard {shard} {what}; run that job again"
+        return (
+            "the scenario did not run because the shards used different partitions, "
+            "and none of them included it"
+        )
+    what = "ended early" if shard in there else "is missing"
+    return f"the scenario did not run because shard {shard} {what}; run that job again"
 
 
 def _never_ran(name: str, shard: Shard | None, there: Set[Shard], settings: Settings) -> Ran:
     """Return a placeholder result for a run that was not executed."""
-    why = _why_not(shard, there)
+    why = _missing_reason(shard, there)
     path, _, run = name.rpartition("::")
     variant, _, backend = run.removesuffix("]").rpartition("[")
     options = [f"--{setting}" for setting in settings if not setting.startswith("file=")]

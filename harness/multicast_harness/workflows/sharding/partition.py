@@ -43,8 +43,8 @@ def shard(text: str) -> Shard:
         if 1 <= number <= of <= MOST_SHARDS:
             return Shard(number=number, of=of)
     raise ValueError(
-        f"{text!r} is no shard: write NUMBER/TOTAL, such as 3/10 for the third of ten machines; "
-        f"the first is 1/10, and TOTAL is at most {MOST_SHARDS}"
+        f"invalid shard {text!r}: expected NUMBER/TOTAL, such as 3/10 for the third of ten shards; "
+        f"NUMBER starts at 1, and TOTAL can be at most {MOST_SHARDS}"
     )
 
 

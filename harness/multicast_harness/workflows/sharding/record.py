@@ -76,7 +76,7 @@ class Record:
     began: str
     ran: dict[str, Ran]
     settings: Mapping[str, Settings] = field(default_factory=dict)
-    """The settings of every run in the cut, by name. Records of version 0.2.0 have none."""
+    """The settings of every run in the partition, by name. Records of version 0.2.0 have none."""
     overwritten: tuple[str, ...] = ()
     """Failed runs of the previous record in this folder that this job does not repeat."""
     damaged_lines: tuple[int, ...] = ()
@@ -183,7 +183,7 @@ class Recorder:
         )
 
     def add_error(self, path: str, text: str) -> None:
-        """Record that a scenario file could not be loaded, so that none of its variants is in the cut."""
+        """Record a scenario file that could not be loaded, whose variants are in no partition."""
         reason = text.strip().partition("\n")[0]
         result = Result(name=path, title=path, backend="collection", state="error", reason=reason)
         self._append(f"{path}::collection", ExitCode.BAD_INPUT, result, real_s=0.0, folder="", text=text)
@@ -211,7 +211,10 @@ def read(file: Path) -> Record:
     try:
         return _parse(file, file.read_text(encoding="utf-8-sig").split("\n"))
     except (OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
-        message = f"is damaged, or was written by another version of mcast ({error!r}): run that shard again"
+        message = (
+            f"the shard record is damaged or was written by another version of mcast ({error!r}); "
+            "run that shard again"
+        )
         raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
 
 

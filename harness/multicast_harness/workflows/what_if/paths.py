@@ -21,7 +21,7 @@ NETWORK = "network"
 TOPOLOGY = "topology"
 _FIXED = frozenset({"scenario", "source", "symptom", "about", "role", "expect", "variants"})
 """Keys that cannot be varied. They do not affect the network, and ``expect`` defines the results."""
-_MOST_LISTED = 8
+_MAX_LISTED = 8
 
 Loc = tuple[str | int, ...]
 
@@ -51,18 +51,20 @@ def parse(text: str) -> Path:
     """Parse a path. Raises PathError if it cannot be valid in any scenario."""
     parts = tuple(part.strip() for part in text.strip().split("."))
     if not all(parts):
-        raise PathError(f'"{text}" is no path: write keys with dots between, such as switches.sw1.querier')
+        raise PathError(
+            f'invalid path "{text}": expected keys separated by dots, such as switches.sw1.querier'
+        )
     top = tuple(key for key in known_keys(()) if key not in _FIXED)
     inside = known_keys((NETWORK,))
     if parts[0] in _FIXED:
-        raise PathError(f'"{parts[0]}" cannot be varied; there are: {", ".join((*top, *inside))}')
+        raise PathError(f'"{parts[0]}" cannot be varied; available keys: {", ".join((*top, *inside))}')
     if parts[0] in top:
         return Path(text=text.strip(), parts=parts)
     if parts[0] in inside:
         return Path(text=text.strip(), parts=(NETWORK, *parts))
     known = (*top, *inside)
-    guess = closest(parts[0], known) or f"; there are: {', '.join(known)}"
-    raise PathError(f'a scenario has no "{parts[0]}"{guess}')
+    guess = closest(parts[0], known) or f"; available keys: {', '.join(known)}"
+    raise PathError(f'unknown scenario key "{parts[0]}"{guess}')
 
 
 def _places(node: Node | None, loc: Loc, parts: tuple[str, ...]) -> Iterator[Loc]:
@@ -73,7 +75,7 @@ def _places(node: Node | None, loc: Loc, parts: tuple[str, ...]) -> Iterator[Loc
     children = _children(node)
     if part == ANY:
         if not children:
-            raise PathError(f"{_name(loc)} has nothing in it that {ANY} could be")
+            raise PathError(f"{ANY} matches nothing, because {_name(loc)} is empty")
         for name, child in children.items():
             yield from _places(child, (*loc, name), rest)
     elif (key := _key(node, part)) is not None:
@@ -125,12 +127,12 @@ def _unknown(loc: Loc, part: str, children: dict[str | int, Node]) -> str:
     near = closest(part, known)
     for key in known:
         if near == f'; did you mean "{key}"?':
-            return f'there is no "{missing}"; did you mean "{_name((*loc, key))}"?'
+            return f'unknown path "{missing}"; did you mean "{_name((*loc, key))}"?'
     if not there:
-        return f'there is no "{missing}": {_name(loc)} has nothing in it'
-    listed = [_name((*loc, key)) for key in there[:_MOST_LISTED]]
+        return f'unknown path "{missing}": {_name(loc)} is empty'
+    listed = [_name((*loc, key)) for key in there[:_MAX_LISTED]]
     more = ", ..." if len(there) > len(listed) else ""
-    return f'there is no "{missing}"; there are: {", ".join(listed)}{more}'
+    return f'unknown path "{missing}"; available paths: {", ".join(listed)}{more}'
 
 
 def _name(loc: Loc) -> str:

@@ -22,7 +22,7 @@ from multicast_harness.workflows.what_if import paths
 from multicast_harness.workflows.what_if.values import Value, ValuesError, read
 
 OPTION = "--vary"
-_EXAMPLE = "such as switches.*.querier=on,off"
+_EXAMPLE = "switches.*.querier=on,off"
 
 Setting = tuple[Value, ...]
 """One value per axis, in axis order."""
@@ -90,7 +90,7 @@ class Question:
         try:
             return build(scenario)
         except ScenarioError as error:
-            raise VaryError(self._told(error.problems)) from error
+            raise VaryError(self._messages(error.problems)) from error
 
     def examine(self) -> None:
         """Validate each value independently of the other axes. Raises VaryError with all invalid values."""
@@ -118,9 +118,9 @@ class Question:
                 late=lambda tree: lay(tree, early=False),
             )
         except ScenarioError as error:
-            raise VaryError(self._told(error.problems)) from error
+            raise VaryError(self._messages(error.problems)) from error
 
-    def _told(self, problems: tuple[Problem, ...]) -> tuple[str, ...]:
+    def _messages(self, problems: tuple[Problem, ...]) -> tuple[str, ...]:
         """Format problems as messages. A problem in a value is attributed to its option."""
         options = {axis.place: axis.text for axis in self.axes}
         return tuple(
@@ -139,7 +139,7 @@ def read_axes(texts: tuple[str, ...]) -> tuple[Axis, ...]:
         path, equals, written = text.partition("=")
         try:
             if not equals:
-                raise ValuesError(f"write PATH=VALUES, {_EXAMPLE}")
+                raise ValuesError(f"expected PATH=VALUES, such as {_EXAMPLE}")
             found = paths.parse(path)
             axes.append(Axis(text=text, path=found, values=read(written, _place(text))))
         except (paths.PathError, ValuesError) as error:
@@ -149,7 +149,7 @@ def read_axes(texts: tuple[str, ...]) -> tuple[Axis, ...]:
         for number, axis in enumerate(axes)
         if axis.path.parts in [one.path.parts for one in axes[:number]]
     ]
-    told += [f"{OPTION} {axis.text}: {axis.path.text} is varied already" for axis in twice]
+    told += [f"{OPTION} {axis.text}: {axis.path.text} is specified more than once" for axis in twice]
     if told:
         raise VaryError(tuple(told))
     return tuple(axes)

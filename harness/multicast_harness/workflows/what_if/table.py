@@ -19,7 +19,7 @@ from multicast_harness.workflows.what_if.question import Question
 
 _GAP = "  "
 _REFUSED = "refused"
-_WIDEST = 40
+_MAX_CELL_WIDTH = 40
 """The maximum cell width on a terminal. CSV and JSON output is not truncated."""
 
 
@@ -55,7 +55,7 @@ class Answered:
 def text(answered: Answered, *, colour: bool, all_assumptions: bool = False) -> str:
     """Format the table for a terminal: a numbered list of expectations, then one line per combination."""
     columns = answered.expectations
-    size = f"{len(answered.rows)} setting{'' if len(answered.rows) == 1 else 's'}"
+    size = f"{len(answered.rows)} combination{'' if len(answered.rows) == 1 else 's'}"
     lines = [f"{answered.name}  {size}"]
     lines += [f"  {number}: {_heading(where)}" for number, where in enumerate(columns, 1)]
     head = [axis.path.text for axis in answered.question.axes] + [str(n) for n in range(1, len(columns) + 1)]
@@ -72,7 +72,7 @@ def text(answered: Answered, *, colour: bool, all_assumptions: bool = False) -> 
         mark = f"{_GAP}*" if marks_rows and row.assumptions else ""
         lines.append(_line(cells, widths, bad, painter) + mark)
     rows = "the rows marked *" if marks_rows else "these results"
-    heading = f"{rows} rest on {counted(answered.assumptions)}:"
+    heading = f"{rows} depend on {counted(answered.assumptions)}:"
     lines += [f"  {line}" for line in block(answered.assumptions, show_all=all_assumptions, heading=heading)]
     return "\n".join(lines)
 
@@ -145,7 +145,7 @@ def _words(row: Row, columns: int) -> list[str]:
 
 
 def _short(cell: str) -> str:
-    return cell if len(cell) <= _WIDEST else f"{cell[: _WIDEST - 3].rstrip()}..."
+    return cell if len(cell) <= _MAX_CELL_WIDTH else f"{cell[: _MAX_CELL_WIDTH - 3].rstrip()}..."
 
 
 def _bad(row: Row, columns: int) -> list[bool]:

@@ -26,7 +26,7 @@ _RANGE = re.compile(
     rf"(?:(?P<how>[/*])(?P<step>{_NUMBER})(?P<unit3>[a-zA-Z%]*))?"
 )
 _LOOKS_LIKE_A_RANGE = re.compile(r"[0-9][^\s:/]*\.\.[^\s:/]*[0-9]")
-_CLOSES = {"[": "]", "{": "}"}
+_CLOSING_BRACKETS = {"[": "]", "{": "}"}
 
 
 class ValuesError(ValueError):
@@ -48,10 +48,10 @@ def read(text: str, place: Path) -> tuple[Value, ...]:
     """
     found: dict[str, Value] = {}
     for part in _split(text):
-        for one in _counted(part) or (part,):
+        for one in _expand_range(part) or (part,):
             found.setdefault(one, Value(text=one, node=_node(one, place)))
     if len(found) > MOST_VALUES:
-        raise ValuesError(f"{len(found)} values are too many: at most {MOST_VALUES}")
+        raise ValuesError(f"too many values: got {len(found)}, but the limit is {MOST_VALUES}")
     return tuple(found.values())
 
 
@@ -64,33 +64,40 @@ def _split(text: str) -> Iterator[str]:
                 open_.pop()
         elif character in {"'", '"'} and (open_[-1] or not part.strip()):
             open_.append(character)
-        elif character in _CLOSES:
-            open_.append(_CLOSES[character])
+        elif character in _CLOSING_BRACKETS:
+            open_.append(_CLOSING_BRACKETS[character])
         elif character == open_[-1]:
             open_.pop()
         elif character == "," and not open_[-1]:
-            yield _one(part, text)
+            yield _require_value(part, text)
             part = ""
             continue
         part += character
     if open_[-1]:
-        raise ValuesError(f"{text}: {open_[-1]} is missing")
-    yield _one(part, text)
+        raise ValuesError(f"{text}: the closing {open_[-1]} is missing")
+    yield _require_value(part, text)
 
 
-def _one(part: str, text: str) -> str:
+def _require_value(part: str, text: str) -> str:
     if not part.strip():
-        what = "a value is missing" if text.strip() else "values are missing: write some, such as on,off"
+        what = (
+            "a value is missing"
+            if text.strip()
+            else "no values given; specify a comma-separated list, such as on,off"
+        )
         raise ValuesError(f'"{text}": {what}' if text.strip() else what)
     return part.strip()
 
 
-def _counted(text: str) -> tuple[str, ...]:
+def _expand_range(text: str) -> tuple[str, ...]:
     """Expand a range. Return an empty tuple if the text is not a range."""
     match = _RANGE.fullmatch(text)
     if match is None:
         if _LOOKS_LIKE_A_RANGE.fullmatch(text):
-            raise ValuesError(f'"{text}" is no range: write 2..64, 2..64/2 (steps of 2) or 2..64*2 (doubled)')
+            raise ValuesError(
+                f'invalid range "{text}": expected a form such as 2..64, '
+                "2..64/2 (steps of 2) or 2..64*2 (doubling)"
+            )
         return ()
     first, last = Decimal(match["first"]), Decimal(match["last"])
     times, step = match["how"] == "*", Decimal(match["step"] or 1)
@@ -100,16 +107,16 @@ def _counted(text: str) -> tuple[str, ...]:
         or match["unit3"] not in {None, "", unit}
         or (times and match["unit3"])
     ):
-        raise ValuesError(f'"{text}" mixes units: write the same at both ends, such as 100s..300s/50s')
+        raise ValuesError(f'range "{text}" mixes units; use the same unit throughout, such as 100s..300s/50s')
     if last < first:
-        raise ValuesError(f'"{text}" counts down: write the smaller number first')
+        raise ValuesError(f'range "{text}" is descending; put the smaller number first')
     if step <= (1 if times else 0) or (times and first == 0):
-        raise ValuesError(f'"{text}" never ends')
+        raise ValuesError(f'range "{text}" never ends, because its step does not increase the value')
     numbers = [first]
     while (number := numbers[-1] * step if times else numbers[-1] + step) <= last:
         numbers.append(number)
         if len(numbers) > MOST_VALUES:
-            raise ValuesError(f'"{text}" has too many values: at most {MOST_VALUES}')
+            raise ValuesError(f'range "{text}" has too many values; the limit is {MOST_VALUES}')
     return tuple(f"{_plain(number)}{unit}" for number in numbers)
 
 
@@ -125,6 +132,6 @@ def _node(text: str, place: Path) -> Node:
         node = parse(text, place)
     except ScenarioError as error:
         raise ValuesError(f"{text}: {error.problems[0].message}") from error
-    if isinstance(node, Scalar) or text[:1] in _CLOSES:
+    if isinstance(node, Scalar) or text[:1] in _CLOSING_BRACKETS:
         return node
-    raise ValuesError(f'"{text}" is no single value: put it in quotes')
+    raise ValuesError(f'"{text}" is not a single value; enclose it in quotes')

@@ -50,11 +50,11 @@ def test_no_such_file(capsys):
 
 
 def test_a_text_without_end_is_refused(tmp_path, monkeypatch, capsys):
-    monkeypatch.setattr("multicast_harness.cli.live.read._MOST_BYTES", 1000)
+    monkeypatch.setattr("multicast_harness.cli.live.read._MAX_BYTES", 1000)
     file = tmp_path / "n1.txt"
     file.write_text("x" * 1001, encoding="utf-8")
     assert execute(["read", str(file)]) is ExitCode.BAD_INPUT
-    assert "longer than 100 MB" in capsys.readouterr().err
+    assert "larger than 100 MB" in capsys.readouterr().err
 
 
 def test_a_capture_is_refused_with_the_command_that_reads_it(tmp_path, capsys):

@@ -88,26 +88,26 @@ def test_a_run_is_explained_from_its_folder(file, capsys, tmp_path):
     [
         (
             ("{}", "--from", "n1", "--to", "n3"),
-            "has 2 variants (as-shipped, querier-on); name one: {}::as-shipped",
+            "has 2 variants (as-shipped, querier-on); select one, for example {}::as-shipped",
         ),
         (("{}::as-shiped", "--from", "n1", "--to", "n3"), "has no variant 'as-shiped'"),
-        (("{}::as-shipped", "--from", "n1", "--to", "n33"), "there is no host 'n33'; did you mean \"n3\"?"),
+        (("{}::as-shipped", "--from", "n1", "--to", "n33"), "unknown host 'n33'; did you mean \"n3\"?"),
         (
             ("{}::as-shipped", "--from", "sw1", "--to", "n3"),
-            "sw1 is a switch: datagrams go from host to host",
+            "sw1 is a switch, but the sender and the receiver must be hosts",
         ),
         (("{}::as-shipped", "--from", "n1", "--to", "n1"), "--from and --to are both n1"),
         (
             ("{}::as-shipped", "--from", "n1", "--to", "n3"),
-            "n1 sends several streams: name one with --stream",
+            "n1 sends several streams; select one with --stream",
         ),
         (
             ("{}::as-shipped", "--from", "n1", "--to", "n3", "--stream", "totm"),
-            "there is no stream 'totm'; did you mean \"totem\"?",
+            "unknown stream 'totm'; did you mean \"totem\"?",
         ),
         (
             ("{}::as-shipped", "--from", "n1", "--to", "n3", "--group", "239.192.3.2"),
-            "nothing is sent to '239.192.3.2'; did you mean",
+            "no stream is sent to '239.192.3.2'; did you mean",
         ),
         (
             ("{}::as-shipped", "--from", "n1", "--to", "n3", "--stream", "totem", "--at", "300"),
@@ -118,7 +118,7 @@ def test_a_run_is_explained_from_its_folder(file, capsys, tmp_path):
             "6m is after the end of the scenario (320 s)",
         ),
         (("{}::as-shipped", "--from", "n1", "--to", "n3", "--backend", "modl"), "there is no backend 'modl'"),
-        (("--from", "n1", "--to", "n3"), "name a scenario file, or a run's folder with --run"),
+        (("--from", "n1", "--to", "n3"), "specify a scenario file, or a run folder with --run"),
         (("--run", ".", "--from", "n1", "--to", "n3"), "has no plan.json: it is not the folder of a run"),
     ],
 )

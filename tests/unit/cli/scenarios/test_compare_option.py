@@ -119,7 +119,7 @@ def test_json_holds_both_runs_and_the_comparison(mcast: Mcast, scenario: Scenari
         (("--compare", "modell"), "there is no backend 'modell'"),
         (("--compare", "fake"), "fake is compared with another backend"),
         (("--compare", "fake-hostless"), "fake and fake-hostless both build labs; one of the two is model"),
-        (("--compare", "model", "--hold"), "--hold keeps the lab"),
+        (("--compare", "model", "--hold"), "--hold cannot be combined with --compare"),
     ],
 )
 def test_what_cannot_be_compared_is_said_before_anything_runs(

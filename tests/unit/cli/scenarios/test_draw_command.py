@@ -15,7 +15,10 @@ MARKUP = """<script>alert("1")</script> ]]> & 'all'"""
 
 def test_a_scenario_in_every_format(scenario, mcast, tmp_path):
     file = str(scenario("one", "fine"))
-    assert mcast("draw", file, "-o", "network.svg").err == "network.svg: the network of one::fine\n"
+    assert (
+        mcast("draw", file, "-o", "network.svg").err
+        == "network.svg: wrote the network diagram of one::fine\n"
+    )
     assert ElementTree.parse(tmp_path / "network.svg").getroot().tag.endswith("svg")
     assert mcast("draw", file, "-o", "network.drawio").code is ExitCode.PASSED
     assert ElementTree.parse(tmp_path / "network.drawio").getroot().tag == "mxfile"
@@ -52,6 +55,6 @@ def test_what_somebody_wrote_stays_text(tmp_path, mcast, form):
 
 def test_what_cannot_be_drawn_is_named(scenario, mcast):
     file = str(scenario("one", "fine"))
-    assert "end it with .svg, .dot, .drawio" in mcast("draw", file, "-o", "network.png").err
+    assert "use one of the extensions .svg, .dot, .drawio" in mcast("draw", file, "-o", "network.png").err
     assert "no such file" in mcast("draw", "nothing.scenario.yaml").err
     assert "there is no folder nowhere" in mcast("draw", file, "-o", "nowhere/network.svg").err

@@ -20,5 +20,5 @@ def test_a_file_of_somebody_else_is_refused_before_anything_runs(scenario, mcast
     (tmp_path / "notes.html").write_text("mine", encoding="utf-8")
     told = mcast("run", str(scenario("one", "fine")), "--backend", "fake", "--html", "notes.html")
     assert told.code is ExitCode.HOST_CANNOT
-    assert "is no report of mcast" in told.err
+    assert "already exists and is not a report" in told.err
     assert not (tmp_path / ".harness").exists()

@@ -103,5 +103,5 @@ def test_what_only_a_lab_can_do_is_refused(mcast: Mcast, scenario: Scenario, opt
 
     assert told.code is ExitCode.BAD_INPUT
     assert option[0] in told.err
-    assert "the backend fake-virtual builds none; use --backend netns" in told.err
+    assert "the fake-virtual backend does not build one; use --backend netns" in told.err
     assert not Path(".harness").exists()

@@ -95,7 +95,7 @@ def test_an_unknown_variant_is_a_usage_error_with_a_guess(mcast: Mcast, scenario
         (("nowhere.yaml",), "nowhere.yaml: no such file or folder"),
         (("a.scenario.yaml", "--pcap", "sw1"), "SWITCH:PORT"),
         (("a.scenario.yaml", "--pcap", "sw1:p9"), "has no port sw1:p9"),
-        (("a.scenario.yaml", "--hold"), "--hold keeps one lab, not 2"),
+        (("a.scenario.yaml", "--hold"), "--hold needs a single variant, but 2 are selected"),
         (("a.scenario.yaml", "--backend", "nets"), "there is no backend 'nets'"),
         (("a.scenario.yaml", "--jobs", "0"), "--jobs"),
         (("--frobnicate",), "--frobnicate"),

@@ -38,12 +38,12 @@ def cases(file="runs/junit.xml"):
 
 def test_three_shards_are_one_report_and_one_junit_file(shards, mcast):
     told = shards(1, 2, 3)
-    assert all("shard" in one.err and "of 6; durations are estimated" in one.err for one in told)
+    assert all("shard" in one.err and "of 6 scenarios; durations are estimated" in one.err for one in told)
     merged = mcast("report", "merge", "runs")
     assert merged.code is ExitCode.FAILED
     assert merged.out.splitlines()[-2:] == ["runs/report.html", "runs/junit.xml"]
     assert "b.scenario.yaml::toolless[fake]  ERROR: iptables is not installed" in merged.out
-    assert merged.err == "4 passed, 1 impossible on this host, 1 failed\n"
+    assert merged.err == "4 passed, 1 unsupported on this host, 1 failed\n"
     assert cases() == {
         "a.scenario.yaml::fine[fake]": [],
         "a.scenario.yaml::good[fake]": [],
@@ -74,7 +74,10 @@ def test_shards_are_cut_by_the_durations_of_earlier_runs(shards, mcast):
     data["seconds"]["b.scenario.yaml::well[fake]"] = 1000
     durations.write_text(json.dumps(data).replace("\n", "\r\n"), encoding="utf-8")
     (told,) = shards(1, options=("--durations", str(durations)))
-    assert "shard 1/3 runs 1 of 6; durations are from known.json (5 of 6, others are estimated), " in told.err
+    assert (
+        "shard 1/3 runs 1 of 6 scenarios; durations were read from known.json (5 of 6; "
+        "the rest are estimated); " in told.err
+    )
     assert told.out.startswith("b::well")
 
 
@@ -89,7 +92,9 @@ def test_an_empty_shard_passes_and_says_so(mcast, scenario):
     scenario("a", "fine")
     told = [mcast(*FAKE, ".", "--shard", f"{number}/2", "--json") for number in (1, 2)]
     assert [one.code for one in told] == [ExitCode.PASSED, ExitCode.PASSED]
-    assert told[1].err == "shard 2/2 is empty: other shards run all that was chosen (1)\n"
+    assert (
+        told[1].err == "shard 2/2 is empty, because all selected scenarios (1) are assigned to other shards\n"
+    )
     assert json.loads(told[1].out) == []
     assert mcast("report", "merge", "runs").code is ExitCode.PASSED
 
@@ -98,17 +103,17 @@ def test_an_empty_shard_passes_and_says_so(mcast, scenario):
 def test_what_is_no_shard_is_refused(mcast, scenario, text):
     told = mcast(*FAKE, str(scenario("a", "fine")), "--shard", text)
     assert told.code is ExitCode.BAD_INPUT
-    assert f"'{text}' is no shard: write NUMBER/TOTAL, such as 3/10" in told.err
+    assert f"invalid shard '{text}': expected NUMBER/TOTAL, such as 3/10" in told.err
 
 
 def test_a_missing_shard_is_told_and_stands_in_the_report(shards, mcast):
     shards(1, 3)
     merged = mcast("report", "merge", "runs")
     assert merged.code is ExitCode.INTERRUPTED
-    assert "shard 2/3 is missing, with 2 scenarios" in merged.err
+    assert "shard 2/3 is missing, so there is no result for 2 scenarios" in merged.err
     assert merged.err.splitlines()[-1].endswith("2 missing")
     told = Path("runs/junit.xml").read_text(encoding="utf-8")
-    assert "it did not run: shard 2/3 is missing; run that job again" in told
+    assert "the scenario did not run because shard 2/3 is missing; run that job again" in told
 
 
 def test_a_folder_that_is_merged_twice_counts_once(shards, mcast):
@@ -134,7 +139,8 @@ def test_a_shard_that_was_killed_has_what_it_ran(mcast, scenario):
     merged = mcast("report", "merge", "runs")
     assert merged.code is ExitCode.INTERRUPTED
     assert merged.err.splitlines() == [
-        "shard 1/1 ended early, without 1 scenario (a.scenario.yaml::slow[fake]): run that job again",
+        "shard 1/1 ended early and has no result for 1 scenario (a.scenario.yaml::slow[fake]); "
+        "run that job again",
         "1 passed, 1 interrupted",
     ]
 
@@ -144,7 +150,7 @@ def test_a_damaged_record_is_named_and_the_others_count(shards, mcast):
     Path("runs/shard-2-of-3/shard.jsonl").write_text("{", encoding="utf-8")
     merged = mcast("report", "merge", "runs")
     assert merged.code is ExitCode.INTERRUPTED
-    assert merged.err.startswith("runs/shard-2-of-3/shard.jsonl:1:1: is damaged")
+    assert merged.err.startswith("runs/shard-2-of-3/shard.jsonl:1:1: the shard record is damaged")
     assert "shard 2/3 is missing" in merged.err
 
 
@@ -153,7 +159,7 @@ def test_runs_without_shards_are_shown_by_the_other_report(mcast, scenario):
     mcast(*FAKE, ".")
     told = mcast("report", "merge", "runs")
     assert told.code is ExitCode.BAD_INPUT
-    assert "for runs without --shard there is: mcast report RUN..." in told.err
+    assert "to report on runs without --shard, use: mcast report RUN..." in told.err
 
 
 def test_a_folder_that_is_called_merge_is_still_shown(mcast, scenario):
@@ -167,5 +173,5 @@ def test_somebody_elses_junit_file_is_not_replaced(shards, mcast):
     Path("mine.xml").write_text("<notes/>", encoding="utf-8")
     told = mcast("report", "merge", "runs", "--junit", "mine.xml")
     assert told.code is ExitCode.HOST_CANNOT
-    assert "mine.xml exists, and is no JUnit file" in told.err
+    assert "mine.xml already exists and is not a JUnit file" in told.err
     assert not Path("runs/report.html").exists()

@@ -48,7 +48,7 @@ def test_a_table_of_one_variant(mcast: Mcast, file: str) -> None:
 
     assert told.code is ExitCode.PASSED
     lines = told.out.splitlines()
-    assert lines[0] == "lost::as-shipped  2 settings"
+    assert lines[0] == "lost::as-shipped  2 combinations"
     assert lines[1] == "  1: lost.scenario.yaml:13  deliver: totem, until: 280s, result: all"
     assert lines[2].split() == ["switches.*.querier", "1"]
     assert lines[3].split() == ["on", "passed"]
@@ -62,8 +62,8 @@ def test_every_variant_has_a_table_of_its_own(mcast: Mcast, file: str) -> None:
 
     blocks = told.out.split("\n\n")
     assert [block.splitlines()[0] for block in blocks] == [
-        "lost::as-shipped  3 settings",
-        "lost::source  3 settings",
+        "lost::as-shipped  3 combinations",
+        "lost::source  3 combinations",
     ]
     assert (
         blocks[1].splitlines()[2] == "  2: lost.scenario.yaml:19  switch: sw1, at: 270s, querier: 10.77.254.1"
@@ -101,7 +101,7 @@ def test_every_mistake_is_told_before_anything_is_predicted(mcast: Mcast, file: 
     assert told.out == ""
     assert told.err.splitlines() == [
         '--vary switches.sw1.querier=maybe: write on, off, or settings in braces, not "maybe"',
-        '--vary nodes.m.count=2: there is no "nodes.m"; there are: nodes.n',
+        '--vary nodes.m.count=2: unknown path "nodes.m"; available paths: nodes.n',
     ]
 
 
@@ -128,7 +128,7 @@ def test_an_absurd_product_needs_all(mcast: Mcast, file: str) -> None:
     told = mcast("what-if", file, "--vary", "seed=1..200", "--vary", "nodes.n.count=2..101")
 
     assert told.code is ExitCode.BAD_INPUT
-    assert "these are 40000 combinations; more than 10000 need --all" in told.err
+    assert "40000 combinations exceed the limit of 10000; use --all" in told.err
 
 
 def test_all_lifts_the_limit(mcast: Mcast, file: str, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -145,7 +145,7 @@ def test_all_lifts_the_limit(mcast: Mcast, file: str, monkeypatch: pytest.Monkey
         (("nowhere.yaml", "--vary", "seed=1"), "nowhere.yaml: no such file or folder"),
         (("lost.scenario.yaml::as-shiped", "--vary", "seed=1"), 'did you mean "as-shipped"?'),
         (("lost.scenario.yaml",), "--vary"),
-        (("lost.scenario.yaml", "--vary", "seed"), "write PATH=VALUES"),
+        (("lost.scenario.yaml", "--vary", "seed"), "expected PATH=VALUES"),
     ],
 )
 def test_wrong_usage_exits_4(mcast: Mcast, file: str, arguments: tuple[str, ...], words: str) -> None:
@@ -170,5 +170,5 @@ def test_ctrl_c_tells_the_rows_that_there_are(
     told = mcast("what-if", file, "--vary", "seed=1..4")
 
     assert told.code is ExitCode.INTERRUPTED
-    assert told.out.startswith("lost::as-shipped  1 setting\n")
+    assert told.out.startswith("lost::as-shipped  1 combination\n")
     assert told.err == "interrupted after 1 of 8 settings\n"

@@ -62,14 +62,14 @@ def test_the_lines_of_one_switch(scenario):
     assert "set protocols" not in printed
     (part,) = json.loads(output(emit, file, "--switch", "new", "--json"))["base"]
     assert part["steps"][0]["lines"] == ["vlan configuration 44", " ip igmp snooping querier 10.0.44.2"]
-    assert "  as delivered, so without a line: snooping on in VLAN 44\n" in output(
+    assert "  no command is needed for these default settings: snooping on in VLAN 44\n" in output(
         emit, file, "--switch", "old"
     )
 
 
 def test_another_platform_may_be_taken_for_a_profile_that_is_none(scenario):
     file = scenario("class-c")
-    assert "no lines are known for the profile class-c" in output(emit, file, "--switch", "old")
+    assert 'profile "class-c" has no command templates' in output(emit, file, "--switch", "old")
     assert " ip igmp snooping\n" in output(emit, file, "--switch", "old", "--platform", "dell-os10")
 
 
@@ -82,7 +82,7 @@ def test_a_switch_that_there_is_not_is_told_with_those_that_there_are(scenario):
 def test_a_fix_comes_with_its_lines_and_with_what_goes_before_them(scenario):
     printed = output(fix, "--no-lab", scenario("juniper-ex"))
     before, _, after = printed.partition("old: Juniper EX before ELS")
-    assert "If the nodes have Linux bridges that snoop, as under Proxmox VE, do this first:" in before
+    assert "If the nodes have Linux bridges with snooping enabled, as on Proxmox VE, do this first:" in before
     assert "ip link set dev BRIDGE type bridge mcast_snooping 0" in before
     assert "set protocols igmp interface vlan.44 version 3" in before
     assert " 1. querier on in VLAN 44\n       set protocols igmp interface vlan.44\n" in after
@@ -119,9 +119,9 @@ def test_where_bridges_snoop_the_precaution_comes_with_its_lines_and_its_reason(
     assert (
         "\nDo this first: let the new querier ask with IGMPv3\n"
         "       ip igmp snooping vlan 44 querier version 3\n"
-        "     with it: all nodes miss some multicast by then, and hear everything again "
+        "     with this step: all nodes miss some multicast by then, and hear everything again "
     ) in printed
-    assert "     without it: 2 of 5 nodes lose multicast for up to " in printed
+    assert "     without this step: 2 of 5 nodes lose multicast for up to " in printed
 
 
 def test_of_a_long_list_of_rules_both_ends_are_shown(scenario):

@@ -132,7 +132,7 @@ def test_what_is_emitted_is_imported_as_it_was(name, reader):
     read_back = settings_of(Switch.model_validate({"vlans": again}))
     at_ports = {step.what for step in made.steps if "PORT" in step.names}
     without = at_ports | {
-        reason.partition(":")[0].removeprefix("no line is known for ") for reason in made.without
+        reason.partition(":")[0].removeprefix("no command is known for ") for reason in made.without
     }
     typed = {one: value for one, value in settings_of(written).items() if words(one, value) not in without}
     assert {one: read_back.get(one) for one in typed} == typed, text
@@ -162,7 +162,9 @@ def test_where_all_vlans_have_one_setting_the_second_is_not_typed_against_the_fi
     made = steps_between(data.platform("mikrotik"), {}, settings_of(switch), vlans=(44, 45))
     assert [step.what for step in made.steps] == ["snooping on in VLAN 44"]
     (reason,) = made.without
-    assert reason.startswith("snooping off in VLAN 45: all VLANs have one setting here")
+    assert reason.startswith(
+        "snooping off in VLAN 45: not possible, because this setting applies to all VLANs"
+    )
 
 
 def mtu_step(name, before, after):

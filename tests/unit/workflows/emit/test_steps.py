@@ -52,7 +52,7 @@ def test_an_address_that_nobody_gave_is_a_word_that_is_explained():
         "aos-cx", {}, {"vlans": {"44": {"querier": True}}}, vlans=(44,), subnet=IPv4Network("10.0.44.0/24")
     ).steps
     assert " ip address ADDRESS/24" in step.lines
-    assert step.names == {"ADDRESS": "an unused address of 10.0.44.0/24, from which the queries come"}
+    assert step.names == {"ADDRESS": "an unused address in 10.0.44.0/24, to use as the source of queries"}
 
 
 def test_the_undo_of_a_value_is_the_one_from_before():
@@ -80,8 +80,8 @@ def test_what_has_no_line_is_said():
     made = steps("openvswitch", {}, {"querier": True, "membership_interval": "100s"})
     assert made.steps == ()
     assert made.without == (
-        "querier on: Open vSwitch has no querier; another switch in the VLAN has to ask",
-        "no line is known for membership interval 100 s",
+        "querier on: Open vSwitch has no querier, so enable the querier on another switch in the VLAN",
+        "no command is known for membership interval 100 s",
     )
     assert not made.is_verified
 
@@ -98,7 +98,9 @@ def test_a_version_that_the_querier_does_not_speak_is_said_and_can_be_taken_back
     """A configuration of a newer model may have it."""
     asks_3 = {"vlans": {"44": {"querier": {"version": 3}}}}
     made = steps("cisco-ios", {"vlans": {"44": {"querier": True}}}, asks_3, vlans=(44,))
-    assert made.without == ("querier version 3 in VLAN 44: it asks with IGMPv1 or IGMPv2 only",)
+    assert made.without == (
+        "querier version 3 in VLAN 44: this platform's querier supports only IGMPv1 or IGMPv2",
+    )
     (step,) = steps("cisco-ios", asks_3, {"vlans": {"44": {"querier": True}}}, vlans=(44,)).steps
     assert step.lines == ("no ip igmp snooping vlan 44 querier version 3",)
 

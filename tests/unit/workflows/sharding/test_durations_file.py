@@ -51,8 +51,8 @@ def test_a_damaged_file_is_told_and_begun_anew(file):
     file.write_text(file.read_text(encoding="utf-8")[:-20], encoding="utf-8")
     found = durations.read(file)
     assert found.seconds == {}
-    assert found.problem == f"{file} is damaged, or no file of durations"
-    assert durations.enter(file, {"c": 1.0}) == f"{found.problem}; it was begun anew"
+    assert found.problem == f"{file} is damaged or is not a durations file"
+    assert durations.enter(file, {"c": 1.0}) == f"{found.problem}; it was replaced with a new file"
     assert durations.read(file).seconds == {"c": 1.0}
 
 
@@ -60,7 +60,7 @@ def test_a_damaged_file_is_told_and_begun_anew(file):
 def test_a_file_of_somebody_else_is_left_as_it_is(tmp_path, content):
     file = tmp_path / "mine.json"
     file.write_text(content, encoding="utf-8")
-    assert durations.enter(file, {"c": 1.0}) == f"{file} is no file of durations, and is left as it is"
+    assert durations.enter(file, {"c": 1.0}) == f"{file} is not a durations file and was left unchanged"
     assert file.read_text(encoding="utf-8") == content
 
 
@@ -84,14 +84,14 @@ def test_a_file_that_is_far_too_big_is_not_read(tmp_path):
     file = tmp_path / "capture.json"
     with file.open("wb") as there:
         there.truncate(1 << 40)
-    assert "too big" in durations.read(file).problem
-    assert "too big" in durations.enter(file, KNOWN)
+    assert "too large" in durations.read(file).problem
+    assert "too large" in durations.enter(file, KNOWN)
 
 
 def test_what_cannot_be_written_is_a_sentence(tmp_path):
     (tmp_path / "file").touch()
     problem = durations.enter(tmp_path / "file" / "durations.json", KNOWN)
-    assert "durations.json cannot be written, so durations are not kept: " in problem
+    assert "durations.json cannot be written, so the durations were not saved: " in problem
 
 
 def test_where_nobody_wants_durations_nothing_is_replaced():

@@ -40,13 +40,17 @@ def test_a_missing_shard_is_named_with_what_it_had():
     (lost,) = merged.lost
     assert (lost.name, lost.exit_code) == ("c", ExitCode.INTERRUPTED)
     (problem,) = merged.problems
-    assert problem.startswith("shard 2/3 is missing, with 1 scenario (c): run that job again, and keep")
+    assert problem.startswith(
+        "shard 2/3 is missing, so there is no result for 1 scenario (c); run that job again, and keep"
+    )
 
 
 def test_a_shard_that_ended_early_is_named_with_what_is_left():
     merged = merge([record(1, "a"), record(2), record(3)])
     assert [one.name for one in merged.lost] == ["b"]
-    assert merged.problems == ("shard 1/3 ended early, without 1 scenario (b): run that job again",)
+    assert merged.problems == (
+        "shard 1/3 ended early and has no result for 1 scenario (b); run that job again",
+    )
 
 
 def test_of_a_shard_that_ran_twice_the_later_run_counts():
@@ -57,7 +61,7 @@ def test_of_a_shard_that_ran_twice_the_later_run_counts():
 def test_jobs_that_all_have_one_number_are_told_so():
     merged = merge([record(1, began="1"), record(1, began="2"), record(1, began="3")])
     assert [one.name for one in merged.lost] == ["c", "d"]
-    assert merged.problems[-1] == "shard 1/3 ran 3 times: give each job a number of its own"
+    assert merged.problems[-1] == "shard 1/3 ran 3 times; give each job a different shard number"
 
 
 def test_an_empty_shard_may_be_missing():
@@ -73,7 +77,7 @@ def test_a_scenario_that_only_some_have_chosen_is_named():
     assert [one.name for one in merged.lost] == ["new"]
     (problem,) = merged.problems
     assert (
-        "(some 1/3 and 2/3, others 3/3); 1 scenario (new) ran nowhere: not all of them chose 1 scenario"
+        "(1/3 and 2/3 versus 3/3); 1 scenario (new) did not run; only some shards selected 1 scenario"
         in problem
     )
     assert ExitCode.BAD_INPUT in merged.exit_codes
@@ -85,15 +89,15 @@ def test_different_durations_lose_one_scenario_and_run_another_twice():
     assert [one.name for one in merged.lost] == ["c"]
     (problem,) = merged.problems
     assert (
-        "1 scenario (c) ran nowhere; 2 scenarios (a, b) ran more than once: they knew different durations"
-        in problem
+        "1 scenario (c) did not run; 2 scenarios (a, b) ran more than once; "
+        "the shards used different durations" in problem
     )
 
 
 def test_shards_of_an_earlier_run_with_another_total_are_told():
     merged = merge([record(1), record(2), record(3), record(1, cut=(("a", "b"), ("c", "d")))])
     (problem,) = merged.problems
-    assert problem.endswith("these are shards of different totals; remove those of an earlier run")
+    assert problem.endswith("different shard totals, so remove any records left over from an earlier run")
 
 
 def test_two_selections_stand_side_by_side():

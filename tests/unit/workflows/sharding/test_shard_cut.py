@@ -44,5 +44,5 @@ def test_a_shard_is_read(text, expected):
     "text", ["0/3", "4/3", "a/b", "3", "", "/", "1/0", "-1/3", "1/3/5", f"1/{MOST_SHARDS + 1}"]
 )
 def test_what_is_no_shard_is_refused_with_an_example(text):
-    with pytest.raises(ValueError, match="such as 3/10 for the third of ten machines; the first is 1/10"):
+    with pytest.raises(ValueError, match="such as 3/10 for the third of ten shards; NUMBER starts at 1"):
         shard(text)

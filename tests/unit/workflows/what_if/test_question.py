@@ -138,8 +138,8 @@ def test_every_option_that_cannot_be_meant_is_told() -> None:
         )
 
     assert raised.value.messages == (
-        "--vary speed: write PATH=VALUES, such as switches.*.querier=on,off",
-        '--vary nodes.count=5..2: "5..2" counts down: write the smaller number first',
+        "--vary speed: expected PATH=VALUES, such as switches.*.querier=on,off",
+        '--vary nodes.count=5..2: range "5..2" is descending; put the smaller number first',
         '--vary switch.x=1: a scenario has no "switch"; did you mean "switches"?',
-        "--vary network.switches.*.querier=off: network.switches.*.querier is varied already",
+        "--vary network.switches.*.querier=off: network.switches.*.querier is specified more than once",
     )

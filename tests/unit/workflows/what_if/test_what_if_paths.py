@@ -38,14 +38,14 @@ def test_paths_lead_to_places(path: str, found: list[str], variant: LoadedVarian
 @pytest.mark.parametrize(
     ("path", "message"),
     [
-        ("switches.sw3.querier", 'there is no "switches.sw3"; did you mean "switches.sw2"?'),
-        ("switches.*.queriers", 'there is no "switches.sw1.queriers"; did you mean "switches.sw1.querier"?'),
-        ("nodes.counts", 'there is no "nodes.counts"; did you mean "nodes.count"?'),
-        ("nodes.x.count", 'there is no "nodes.x"; there are: nodes.n, nodes.guest'),
-        ("bridges.vmbr0.snooping", 'there is no "bridges.vmbr0": bridges has nothing in it'),
-        ("bridges.*.snooping", "bridges has nothing in it that * could be"),
-        ("timeline.3.at", 'there is no "timeline.3"; there are: timeline.0'),
-        ("traffic.totem.rate.x", 'there is no "traffic.totem.rate.x": traffic.totem.rate has nothing in it'),
+        ("switches.sw3.querier", 'unknown path "switches.sw3"; did you mean "switches.sw2"?'),
+        ("switches.*.queriers", 'unknown path "switches.sw1.queriers"; did you mean "switches.sw1.querier"?'),
+        ("nodes.counts", 'unknown path "nodes.counts"; did you mean "nodes.count"?'),
+        ("nodes.x.count", 'unknown path "nodes.x"; available paths: nodes.n, nodes.guest'),
+        ("bridges.vmbr0.snooping", 'unknown path "bridges.vmbr0": bridges is empty'),
+        ("bridges.*.snooping", "* matches nothing, because bridges is empty"),
+        ("timeline.3.at", 'unknown path "timeline.3"; available paths: timeline.0'),
+        ("traffic.totem.rate.x", 'unknown path "traffic.totem.rate.x": traffic.totem.rate is empty'),
     ],
 )
 def test_a_path_to_nowhere_names_what_there_is(path: str, message: str, variant: LoadedVariant) -> None:
@@ -57,11 +57,11 @@ def test_a_path_to_nowhere_names_what_there_is(path: str, message: str, variant:
 @pytest.mark.parametrize(
     ("path", "message"),
     [
-        ("switch.*.querier", 'a scenario has no "switch"; did you mean "switches"?'),
-        ("qqq", 'a scenario has no "qqq"; there are: speed, seed, duration'),
-        ("expect.0.result", '"expect" cannot be varied; there are: speed'),
-        ("switches..querier", "is no path"),
-        ("", "is no path"),
+        ("switch.*.querier", 'unknown scenario key "switch"; did you mean "switches"?'),
+        ("qqq", 'unknown scenario key "qqq"; available keys: speed, seed, duration'),
+        ("expect.0.result", '"expect" cannot be varied; available keys: speed'),
+        ("switches..querier", "invalid path"),
+        ("", "invalid path"),
     ],
 )
 def test_what_is_a_path_in_no_scenario(path: str, message: str) -> None:

@@ -24,7 +24,7 @@ def test_text_numbers_what_is_expected_and_has_a_line_for_each_setting(answered:
     lines = text(answered, colour=False).splitlines()
 
     assert lines[:3] == [
-        "small::base  4 settings",
+        "small::base  4 combinations",
         "  1: small.scenario.yaml:18  deliver: totem, result: all",
         "  2: small.scenario.yaml:19  load: non-members, at_most: 0%",
     ]

@@ -1,13 +1,13 @@
 title: Aruba AOS-CX
 profiles: [aruba-cx]
-typed: in configuration mode (configure terminal); write memory keeps it
+typed: in configuration mode (configure terminal), then save the configuration with "write memory"
 versions: [2, 3]
 
 sources:
   guide: >-
     Aruba, AOS-CX 10.06 Multicast Guide, pages 12 to 50
   remembered: >-
-    General knowledge of AOS-CX; no document was found for these lines
+    General knowledge of AOS-CX; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -18,7 +18,7 @@ changes:
       vlan {vlan}
        ip igmp snooping disable
     proof: show ip igmp snooping vlan {vlan}
-    watch: do not type "no ip igmp snooping", which takes all snooping lines of the VLAN away
+    watch: do not enter "no ip igmp snooping", because it removes all snooping settings from the VLAN
     source: guide
     verified: true
   querier on:
@@ -33,7 +33,8 @@ changes:
        ip igmp disable
     proof: show ip igmp interface vlan {vlan}
     shows: "Querier State : Querier"
-    watch: where the VLAN's interface has an address, leave out that line, which would replace it
+    watch: >-
+      if the VLAN interface already has an IP address, omit the "ip address" command, which would replace it
     source: guide
     verified: true
   querier address:
@@ -59,7 +60,7 @@ changes:
        no ip igmp snooping version
     proof: show ip igmp interface vlan {vlan}
     shows: "IGMP Operating Version : {version}"
-    watch: where the two lines differ, the lower one counts
+    watch: if the interface and the VLAN specify different IGMP versions, the lower version applies
     source: guide
     verified: true
   querier interval:
@@ -90,7 +91,8 @@ changes:
       vlan {vlan}
        no ip igmp snooping static-group {group}
     proof: show ip igmp snooping static-groups
-    watch: the group then goes to every port of the VLAN; a VLAN has 32 of them at most
+    watch: >-
+      the static group is forwarded to every port in the VLAN; each VLAN supports at most 32 static groups
     source: guide
     verified: true
   fast leave on:
@@ -101,7 +103,7 @@ changes:
       vlan {vlan}
        no ip igmp snooping fastleave {port}
     proof: show running-config vlan {vlan}
-    watch: only with one host at the port
+    watch: use fast leave only if a single host is connected to the port
     source: guide
     verified: true
   unregistered flooded:
@@ -109,7 +111,7 @@ changes:
     undo: ip igmp snooping drop-unknown vlan-exclusive
     proof: show ip igmp snooping
     shows: Drop Unknown Multicast
-    watch: it holds for all VLANs
+    watch: this setting applies to all VLANs
     source: guide
     verified: true
   mtu:

@@ -1,19 +1,19 @@
 title: Arista EOS
 profiles: [arista]
-typed: in configuration mode (configure terminal); write memory keeps it
+typed: in configuration mode (configure terminal), then save the configuration with "write memory"
 versions: [1, 2, 3]
 
 sources:
   avd: >-
-    Arista's own configuration generator AVD, eos_cli_config_gen, its templates and intended configurations
+    Templates and intended configurations of eos_cli_config_gen, part of Arista's configuration generator AVD
   words: >-
-    Scripts that turn older lines of EOS into newer ones (multicast-router, member, fast-leave)
+    Scripts that convert older EOS commands to the newer syntax (multicast-router, member, fast-leave)
   disa: >-
     DISA guide for Arista EOS 4.2x, rule ARST-L2-000130
   configurations: >-
-    Scripts that take the list of VLANs off a trunk of EOS
+    Scripts that remove the allowed VLAN list from an EOS trunk
   remembered: >-
-    General knowledge of EOS: VLANs are added to the list of a trunk, and removed, as in IOS
+    General knowledge of EOS, which uses the same syntax as IOS to add and remove VLANs on a trunk
 
 changes:
   snooping off:
@@ -26,7 +26,9 @@ changes:
     lines: ip igmp snooping vlan {vlan}
     undo: no ip igmp snooping vlan {vlan}
     proof: show ip igmp snooping
-    watch: the tables start empty, so first have a querier that asks
+    watch: >-
+      the snooping tables are initially empty, so make sure that a querier is running before you enable
+      snooping
     source: avd
     verified: true
   snooping off everywhere:
@@ -73,21 +75,22 @@ changes:
     lines: ip igmp snooping vlan {vlan} multicast-router interface {port}
     undo: no ip igmp snooping vlan {vlan} multicast-router interface {port}
     proof: show ip igmp snooping mrouter
-    watch: older releases write mrouter for multicast-router
+    watch: older releases use the keyword "mrouter" instead of "multicast-router"
     source: words
     verified: true
   static group:
     lines: ip igmp snooping vlan {vlan} member {group} interface {port}
     undo: no ip igmp snooping vlan {vlan} member {group} interface {port}
     proof: show ip igmp snooping groups
-    watch: older releases write static for member
+    watch: older releases use the keyword "static" instead of "member"
     source: words
     verified: true
   fast leave on:
     lines: ip igmp snooping vlan {vlan} fast-leave
     undo: no ip igmp snooping vlan {vlan} fast-leave
     proof: show ip igmp snooping
-    watch: only with one host at each port; older releases write immediate-leave
+    watch: >-
+      use fast leave only if each port has a single host; older releases use the keyword "immediate-leave"
     source: avd
     verified: true
   mtu:
@@ -99,8 +102,8 @@ changes:
        no l2 mtu
     proof: show interfaces {port}
     watch: >-
-      switched frames of up to 9214 bytes pass by default, so this line can only lower the limit; it is not
-      confirmed whether the value includes the Ethernet header, so test with full-size packets
+      switched frames of up to 9214 bytes are forwarded by default, so this command can only lower the limit;
+      it is not confirmed whether the value includes the Ethernet header, so test with full-size packets
     source: avd
     verified: false
   storm control:
@@ -111,7 +114,7 @@ changes:
       interface {port}
        no storm-control multicast
     proof: show storm-control
-    watch: above the limit all multicast stops, the cluster's too
+    watch: when the limit is exceeded, all multicast is dropped, including cluster traffic
     source: avd
     verified: true
   all vlans on trunk:

@@ -1,23 +1,24 @@
 title: Cisco IOS or IOS-XE
 profiles: [cisco-catalyst]
-typed: in configuration mode (configure terminal); write memory keeps it
+typed: in configuration mode (configure terminal), then save the configuration with "write memory"
 versions: [1, 2]
 
 sources:
   reference-2960x: >-
     Cisco, Catalyst 2960-X Command Reference 15.0(2)EX, ip igmp snooping
   genie: >-
-    Cisco's test library genielibs, lines that are typed on IOS-XE, and outputs of genieparser
+    IOS-XE commands in Cisco's test library genielibs, and sample output in genieparser
   record: >-
-    Record of a change on a Catalyst with its configuration read back (querier of single VLANs)
+    Log of a change on a Catalyst switch, with the resulting configuration (per-VLAN querier)
   notes: >-
-    Notes with outputs of Catalyst switches (immediate-leave by VLAN)
+    Notes that include output from Catalyst switches (per-VLAN immediate-leave)
   guide-3560: >-
     Cisco, Catalyst 3560 Software Configuration Guide OL-8553-06, page 11-28
   reference-3750: >-
     Cisco, Catalyst 3750 Command Reference OL-8552-07, page 2-817
   configurations: >-
-    Running configurations and scripts that take the list of VLANs off a trunk, or change it by single VLANs
+    Running configurations, and scripts that remove a trunk's allowed VLAN list or change individual VLANs in
+    it
 
 changes:
   snooping off:
@@ -32,7 +33,9 @@ changes:
     undo: no ip igmp snooping vlan {vlan}
     proof: show ip igmp snooping vlan {vlan}
     shows: "IGMP snooping : Enabled"
-    watch: the tables start empty, so first have a querier that asks
+    watch: >-
+      the snooping tables are initially empty, so make sure that a querier is running before you enable
+      snooping
     source: reference-2960x
     verified: true
   snooping off everywhere:
@@ -40,7 +43,7 @@ changes:
     undo: ip igmp snooping
     proof: show ip igmp snooping
     shows: "IGMP snooping : Disabled"
-    watch: no VLAN snoops any more, whatever its own line says
+    watch: this disables snooping in every VLAN, regardless of the per-VLAN settings
     source: reference-2960x
     verified: true
   querier on:
@@ -53,8 +56,8 @@ changes:
     proof: show ip igmp snooping querier vlan {vlan} detail
     shows: "operational state : Querier"
     watch: >-
-      without an address it sends nothing; if it stays off, this release needs "ip igmp snooping querier" too,
-      which starts one in every VLAN
+      the querier sends no queries unless it has an address; if it stays inactive, your release also needs the
+      global command "ip igmp snooping querier", which starts a querier in every VLAN
     source: record
     verified: true
   querier address:
@@ -88,7 +91,7 @@ changes:
     lines: ip igmp snooping vlan {vlan} mrouter interface {port}
     undo: no ip igmp snooping vlan {vlan} mrouter interface {port}
     proof: show ip igmp snooping mrouter
-    watch: the port gets all multicast of the VLAN
+    watch: a router port receives all multicast traffic in the VLAN
     source: genie
     verified: true
   static group:
@@ -102,7 +105,7 @@ changes:
     undo: no ip igmp snooping vlan {vlan} immediate-leave
     proof: show ip igmp snooping vlan {vlan}
     shows: "IGMPv2 immediate leave : Enabled"
-    watch: only with one host at each port
+    watch: use fast leave only if each port has a single host
     source: notes
     verified: true
   mtu:
@@ -110,8 +113,8 @@ changes:
     undo: no system mtu jumbo
     proof: show system mtu
     watch: >-
-      it works after a reload only, on all gigabit ports; the 9000 series writes "system mtu {mtu}" and needs
-      no reload
+      this takes effect only after a reload and applies to all gigabit ports; the 9000 series uses "system mtu
+      {mtu}" instead and needs no reload
     source: guide-3560
     verified: true
   storm control:
@@ -122,7 +125,7 @@ changes:
       interface {port}
        no storm-control multicast level
     proof: show storm-control multicast
-    watch: above the limit all multicast stops, the cluster's too
+    watch: when the limit is exceeded, all multicast is dropped, including cluster traffic
     source: reference-3750
     verified: true
   all vlans on trunk:
@@ -160,6 +163,6 @@ changes:
       ipv6 mld snooping querier
     undo: no ipv6 mld snooping querier
     proof: show ipv6 mld snooping querier
-    watch: one for all VLANs, with a link-local address
+    watch: a single MLD querier serves all VLANs, and it needs a link-local address
     source: genie
     verified: true

@@ -1,19 +1,22 @@
 title: Cisco NX-OS
 profiles: [cisco-nxos]
-typed: in configuration mode (configure terminal); copy running-config startup-config keeps it
+typed: >-
+  in configuration mode (configure terminal), then save the configuration with "copy running-config
+  startup-config"
 versions: [1, 2, 3]
 
 sources:
   record: >-
-    Record of lines tried on a Nexus 9000 with NX-OS 9.3(16)
+    Log of commands tested on a Nexus 9000 with NX-OS 9.3(16)
   guide-7000: >-
     Cisco, Nexus 7000 Multicast Routing Configuration Guide, Configuring IGMP Snooping
   batfish: >-
-    Test configurations of batfish for NX-OS
+    Batfish test configurations for NX-OS
   configurations: >-
-    Running configurations and scripts that take the list of VLANs off a trunk, or change it by single VLANs
+    Running configurations, and scripts that remove a trunk's allowed VLAN list or change individual VLANs in
+    it
   remembered: >-
-    General knowledge of NX-OS; no document was found for these lines
+    General knowledge of NX-OS; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -24,7 +27,9 @@ changes:
       vlan configuration {vlan}
        no ip igmp snooping
     proof: show ip igmp snooping vlan {vlan}
-    watch: members may hear nothing until they answer the next query, so first have a querier that asks
+    watch: >-
+      members may receive no multicast until they answer the next query, so make sure that a querier is
+      running first
     source: record
     verified: true
   snooping off:
@@ -43,7 +48,7 @@ changes:
     undo: ip igmp snooping
     proof: show ip igmp snooping
     shows: IGMP Snooping disabled
-    watch: every VLAN then floods, and Cisco advises against it
+    watch: multicast is then flooded in every VLAN, which Cisco advises against
     source: guide-7000
     verified: true
   querier on:
@@ -87,7 +92,7 @@ changes:
       vlan configuration {vlan}
        no ip igmp snooping mrouter interface {port}
     proof: show ip igmp snooping mrouter vlan {vlan}
-    watch: a port that does not exist is taken without a word
+    watch: the switch accepts a nonexistent port name without reporting an error
     source: record
     verified: true
   static group:
@@ -98,7 +103,7 @@ changes:
       vlan configuration {vlan}
        no ip igmp snooping static-group {group} interface {port}
     proof: show ip igmp snooping groups vlan {vlan}
-    watch: a port that does not exist is taken without a word
+    watch: the switch accepts a nonexistent port name without reporting an error
     source: record
     verified: true
   fast leave on:
@@ -110,7 +115,7 @@ changes:
        no ip igmp snooping fast-leave
     proof: show ip igmp snooping vlan {vlan}
     shows: IGMPv2 Fast leave enabled
-    watch: only with one host at each port
+    watch: use fast leave only if each port has a single host
     source: record
     verified: true
   unregistered flooded:
@@ -122,7 +127,7 @@ changes:
        ip igmp snooping optimise-multicast-flood
     proof: show ip igmp snooping vlan {vlan}
     shows: Optimised Multicast Flood (OMF) disabled
-    watch: the Nexus 7000 has it; a Nexus 9000 refuses the line, and needs a querier instead
+    watch: the Nexus 7000 supports this command; the Nexus 9000 rejects it and needs a querier instead
     source: remembered
     verified: false
   mtu:
@@ -135,8 +140,8 @@ changes:
     proof: show interface {port}
     shows: MTU {mtu} bytes
     watch: >-
-      every port on the path needs it; a Nexus 7000 accepts only 1500 or the value of "system jumbomtu" on a
-      switched port, and a Nexus 5000 takes it from a network-qos policy
+      set the MTU on every port along the path; a Nexus 7000 accepts only 1500 or the value of "system
+      jumbomtu" on a switched port, and a Nexus 5000 takes the MTU from a network-qos policy
     source: batfish
     verified: true
   storm control:
@@ -147,7 +152,7 @@ changes:
       interface {port}
        no storm-control multicast level
     proof: show interface {port} counters storm-control
-    watch: above the limit all multicast stops, the cluster's too
+    watch: when the limit is exceeded, all multicast is dropped, including cluster traffic
     source: batfish
     verified: true
   all vlans on trunk:
@@ -174,6 +179,6 @@ changes:
     lines: ipv6 mld snooping
     undo: no ipv6 mld snooping
     proof: show ipv6 mld snooping
-    watch: newer models of the Nexus 9000 only
+    watch: only newer Nexus 9000 models support this command
     source: remembered
     verified: false

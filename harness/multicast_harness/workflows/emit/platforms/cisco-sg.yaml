@@ -1,15 +1,16 @@
 title: Cisco small business (SG200 to SG500, CBS)
 profiles: [cisco-sg300]
-typed: in configuration mode (configure terminal); write keeps it
+typed: in configuration mode (configure terminal), then save the configuration with "write"
 versions: [2, 3]
 
 sources:
   guide-300: >-
     Cisco, 300 Series Administration Guide, pages 155 and 156
   kin: >-
-    Configurations of switches of other makers with the same commands (Eltex MES); not seen on a Cisco
+    Configurations of switches from other vendors that use the same commands (Eltex MES); not confirmed on a
+    Cisco switch
   remembered: >-
-    General knowledge of these switches; no document was found for these lines
+    General knowledge of these switches; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -19,8 +20,8 @@ changes:
         Multicast > IGMP Snooping: VLAN {vlan} > Edit: IGMP Snooping Status Enable > Apply
       undo: |
         Multicast > IGMP Snooping: VLAN {vlan} > Edit: IGMP Snooping Status off > Apply
-      proof: the VLAN's row, Operational IGMP Snooping Status
-      watch: it needs Bridge Multicast Filtering, and is not for VLANs that were learned by GVRP
+      proof: check Operational IGMP Snooping Status in the row for the VLAN
+      watch: snooping requires Bridge Multicast Filtering, and is not available in VLANs learned through GVRP
       source: guide-300
       verified: true
     - lines: |
@@ -36,8 +37,8 @@ changes:
         Multicast > IGMP Snooping: VLAN {vlan} > Edit: IGMP Querier Status Enable, source address User Defined {address} > Apply
       undo: |
         Multicast > IGMP Snooping: VLAN {vlan} > Edit: IGMP Querier Status off > Apply
-      proof: the same page
-      watch: no second querier in this VLAN; the fields may have other names
+      proof: check the setting on the same page
+      watch: make sure that this VLAN has no other querier; the field names may differ on your switch
       source: guide-300
       verified: true
     - lines: |
@@ -79,7 +80,7 @@ changes:
     lines: ip igmp snooping vlan {vlan} immediate-leave
     undo: no ip igmp snooping vlan {vlan} immediate-leave
     proof: show ip igmp snooping interface {vlan}
-    watch: only with one host at each port
+    watch: use fast leave only if each port has a single host
     source: kin
     verified: false
   unregistered flooded:
@@ -90,14 +91,14 @@ changes:
       interface {port}
        bridge multicast unregistered filtering
     proof: show bridge multicast unregistered
-    watch: each port has its own setting
+    watch: this setting must be configured separately on each port
     source: kin
     verified: false
   mtu:
     lines: port jumbo-frame
     undo: no port jumbo-frame
     proof: show ports jumbo-frame
-    watch: it works after write and reload only, on all ports
+    watch: this takes effect only after you save the configuration and reload, and it applies to all ports
     source: remembered
     verified: false
   storm control:
@@ -108,6 +109,6 @@ changes:
       interface {port}
        no storm-control multicast
     proof: show storm-control
-    watch: older releases count multicast with broadcast (storm-control include-multicast)
+    watch: older releases count multicast together with broadcast traffic (storm-control include-multicast)
     source: remembered
     verified: false

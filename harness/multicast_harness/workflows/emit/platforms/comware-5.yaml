@@ -1,6 +1,6 @@
 title: HP, H3C and 3Com Comware 5
 profiles: [comware-5]
-typed: in system view (system-view); save keeps it
+typed: in system view (system-view), then save the configuration with "save"
 versions: [2, 3]
 snoops_first: true
 
@@ -8,7 +8,7 @@ sources:
   wx3000e: >-
     H3C, WX3000E IGMP Snooping Commands (Comware 5)
   remembered: >-
-    General knowledge of Comware; no document was found for these lines
+    General knowledge of Comware; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -39,7 +39,7 @@ changes:
        undo igmp-snooping general-query source-ip
        quit
     proof: display igmp-snooping group vlan {vlan}
-    watch: router ports are forgotten after 105 s, so it must ask more often than every 125 s
+    watch: router ports age out after 105 s, so the query interval must be shorter than the usual 125 s
     source: remembered
     verified: false
   newest version read:
@@ -64,7 +64,7 @@ changes:
        undo igmp-snooping query-interval
        quit
     proof: display igmp-snooping group vlan {vlan}
-    watch: router ports are forgotten after 105 s
+    watch: router ports age out after 105 s, so keep the query interval below that
     source: remembered
     verified: false
   router port:
@@ -89,6 +89,6 @@ changes:
        undo igmp-snooping fast-leave vlan {vlan}
        quit
     proof: display current-configuration interface {port}
-    watch: only with one host at the port
+    watch: use fast leave only if a single host is connected to the port
     source: wx3000e
     verified: true

@@ -1,6 +1,6 @@
 title: HPE and H3C Comware 7
 profiles: [comware]
-typed: in system view (system-view); save keeps it
+typed: in system view (system-view), then save the configuration with "save"
 versions: [2, 3]
 snoops_first: true
 mtu_header: 18
@@ -11,7 +11,7 @@ sources:
   reference-12900e: >-
     HPE, 12900E IP Multicast Command Reference 5200-4935, IGMP snooping commands
   remembered: >-
-    General knowledge of Comware; no document was found for these lines
+    General knowledge of Comware; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -66,7 +66,9 @@ changes:
        undo igmp-snooping general-query source-ip
        quit
     proof: display igmp-snooping vlan {vlan}
-    watch: from 0.0.0.0 its queries make no router port on other switches, so it needs the address
+    watch: >-
+      the querier needs a source address, because other switches do not learn a router port from queries sent
+      from 0.0.0.0
     source: h3c
     verified: true
   querier address:
@@ -105,7 +107,9 @@ changes:
        undo igmp-snooping version
        quit
     proof: display igmp-snooping vlan {vlan}
-    watch: a change of version empties the table, and members wait for the next query where drop-unknown is set
+    watch: >-
+      changing the version clears the snooping table; if drop-unknown is set, members lose traffic until the
+      next query
     source: h3c
     verified: true
   querier interval:
@@ -166,7 +170,7 @@ changes:
        undo igmp-snooping fast-leave vlan {vlan}
        quit
     proof: display current-configuration interface {port}
-    watch: only with one host at the port
+    watch: use fast leave only if a single host is connected to the port
     source: h3c
     verified: true
   unregistered flooded:
@@ -193,8 +197,8 @@ changes:
        quit
     proof: display interface {port}
     watch: >-
-      the value is the frame length, with 18 bytes of Ethernet header and checksum; add 4 on a tagged port;
-      most models forward jumbo frames by default
+      the value is the frame length, including 18 bytes of Ethernet header and checksum; add 4 on a tagged
+      port; most models forward jumbo frames by default
     source: remembered
     verified: false
   storm control:

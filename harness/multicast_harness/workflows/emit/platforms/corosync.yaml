@@ -1,13 +1,15 @@
 title: corosync.conf
 profiles: []
-typed: in corosync.conf on all nodes (Proxmox VE 4 and later, /etc/pve/corosync.conf on one), with config_version raised by one
+typed: >-
+  in corosync.conf on all nodes (on Proxmox VE 4 and later, in /etc/pve/corosync.conf on one node), and
+  increment config_version
 versions: []
 
 sources:
   tried: >-
-    Tried with corosync 3.1.7 and read in its manual page corosync.conf(5)
+    Tested with corosync 3.1.7 and checked against the corosync.conf(5) manual page
   cman: >-
-    Proxmox VE wiki, Multicast notes (cluster.conf of cman)
+    Proxmox VE wiki, Multicast notes (cluster.conf for cman)
 
 changes:
   netmtu:
@@ -15,17 +17,17 @@ changes:
         totem {
           netmtu: {mtu}
         }
-      undo: the old value of netmtu, or no such line
-      proof: the log of corosync after the restart
+      undo: restore the previous netmtu value, or remove the setting if there was none
+      proof: check the corosync log after the restart
       watch: >-
-        a reload does not take it though it says Done: restart corosync on all nodes at about the same time, with HA
-        services stopped before
+        a reload does not apply this change, even though it prints "Done"; stop the HA services, then restart
+        corosync on all nodes at about the same time
       source: tried
       verified: true
     - lines: <totem netmtu="{mtu}"/>
-      undo: the old value of netmtu, or no such line
-      proof: the log after the restart
-      watch: this is for cluster.conf of cman, below cluster
+      undo: restore the previous netmtu value, or remove the setting if there was none
+      proof: check the corosync log after the restart
+      watch: use this form in the cluster.conf file of cman, inside the cluster element
       source: cman
       verified: true
   ttl:
@@ -35,9 +37,9 @@ changes:
           ttl: {ttl}
         }
       }
-    undo: the old value of ttl, or no such line
-    proof: corosync-quorumtool -s, with the nodes of all networks
-    watch: restart corosync on all nodes at about the same time, with HA services stopped before
+    undo: restore the previous ttl value, or remove the setting if there was none
+    proof: corosync-quorumtool -s (it should list the nodes in all subnets)
+    watch: stop the HA services, then restart corosync on all nodes at about the same time
     source: tried
     verified: true
   transport:
@@ -52,14 +54,16 @@ changes:
       proof: corosync-cfgtool -s
       shows: transport udpu
       watch: >-
-        every node needs an entry with ring0_addr in the nodelist; a reload does not take it though it says Done:
-        restart corosync on all nodes at about the same time, with HA services stopped before
+        every node needs a nodelist entry with ring0_addr; a reload does not apply this change, even though it
+        prints "Done"; stop the HA services, then restart corosync on all nodes at about the same time
       source: tried
       verified: true
     - lines: <cman transport="udpu"/>
-      undo: the same without transport
+      undo: remove the transport attribute from the cman element
       proof: pvecm status
-      watch: this is for cluster.conf of cman; leave the other attributes of cman as they are
+      watch: >-
+        use this form in the cluster.conf file of cman, and leave the other attributes of the cman element
+        unchanged
       source: cman
       verified: true
   multicast address:
@@ -69,18 +73,18 @@ changes:
           mcastaddr: {group}
         }
       }
-    undo: the old address
+    undo: restore the previous multicast address
     proof: ip maddr show
     shows: "{group}"
     watch: >-
-      a reload does not take it though corosync-cmapctl shows it: restart corosync on all nodes at about the same
-      time, with HA services stopped before
+      a reload does not apply this change, even though corosync-cmapctl shows the new value; stop the HA
+      services, then restart corosync on all nodes at about the same time
     source: tried
     verified: true
   one configuration:
-    lines: the same file on all nodes
-    undo: the node's old file
+    lines: install the same file on all nodes
+    undo: restore the node's previous file
     proof: md5sum /etc/corosync/corosync.conf on each node
-    watch: restart corosync on the node that differed
+    watch: restart corosync on the node whose configuration was different
     source: tried
     verified: true

@@ -1,11 +1,11 @@
-title: Cumulus Linux, by /etc/network/interfaces (ifupdown2)
+title: Cumulus Linux, configured in /etc/network/interfaces (ifupdown2)
 profiles: [cumulus]
-typed: below "iface {bridge}" in /etc/network/interfaces, then "ifreload -a"
+typed: in the "iface {bridge}" stanza of /etc/network/interfaces, then run "ifreload -a"
 versions: [2, 3]
 
 sources:
   measured: >-
-    Tried with ifupdown2 3.0.0, in network namespaces
+    Tested with ifupdown2 3.0.0, in network namespaces
   manual: >-
     ifupdown2 3.0.0, manual page ifupdown-addons-interfaces
 
@@ -24,7 +24,9 @@ changes:
     undo: bridge-mcquerier no
     proof: ip -d link show {bridge}
     shows: mcast_querier 1
-    watch: below a VLAN's interface "bridge-igmp-querier-src" sets the address that it asks from
+    watch: >-
+      to set the source address of the queries, add "bridge-igmp-querier-src" to the stanza of the VLAN
+      interface
     source: measured
     verified: true
   querier version:
@@ -44,13 +46,13 @@ changes:
     lines: bridge-portmcfl {port}=1
     undo: bridge-portmcfl {port}=0
     proof: bridge -d link show dev {port}
-    watch: only with one host at the port
+    watch: use fast leave only if a single host is connected to the port
     source: manual
     verified: true
   mtu:
     lines: mtu {mtu}
     undo: mtu 1500
     proof: ip link show {bridge}
-    watch: below the interfaces of the ports, too
+    watch: also add this line to the stanza of each bridge port
     source: manual
     verified: true

@@ -1,6 +1,6 @@
 title: Dell N-series (DNOS 6)
 profiles: [dell-n]
-typed: in configuration mode (configure); write memory keeps it
+typed: in configuration mode (configure), then save the configuration with "write memory"
 versions: [1, 2]
 mtu_header: 18
 
@@ -10,7 +10,7 @@ sources:
   storm-control: >-
     Dell, N2200-ON Command Reference, page 1152
   remembered: >-
-    General knowledge of DNOS; no document was found for these lines
+    General knowledge of DNOS; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -19,21 +19,22 @@ changes:
       ip igmp snooping vlan {vlan}
     undo: no ip igmp snooping vlan {vlan}
     proof: show ip igmp snooping
-    watch: keep MLD snooping on with it, or the two prune each other's control traffic
+    watch: >-
+      keep MLD snooping enabled as well; otherwise IGMP and MLD snooping prune each other's control traffic
     source: reference
     verified: true
   snooping off:
     lines: no ip igmp snooping vlan {vlan}
     undo: ip igmp snooping vlan {vlan}
     proof: show ip igmp snooping
-    watch: switch MLD snooping off with it
+    watch: disable MLD snooping at the same time
     source: reference
     verified: true
   snooping off everywhere:
     lines: no ip igmp snooping
     undo: ip igmp snooping
     proof: show ip igmp snooping
-    watch: switch MLD snooping off with it
+    watch: disable MLD snooping at the same time
     source: reference
     verified: true
   querier on:
@@ -44,7 +45,7 @@ changes:
     undo: no ip igmp snooping querier vlan {vlan}
     proof: show ip igmp snooping querier vlan {vlan}
     shows: Operational State ... Querier
-    watch: it may ask in IGMPv1 until "ip igmp snooping querier version 2" is typed, too
+    watch: the querier may use IGMPv1 unless you also enter "ip igmp snooping querier version 2"
     source: remembered
     verified: false
   querier address:
@@ -81,21 +82,21 @@ changes:
     lines: mac address-table multicast static {mac} vlan {vlan} interface {port}
     undo: no mac address-table multicast static {mac} vlan {vlan} interface {port}
     proof: show mac address-table multicast
-    watch: it goes by MAC address, which 32 groups share
+    watch: the entry matches a MAC address, and 32 multicast groups share each MAC address
     source: remembered
     verified: false
   fast leave on:
     lines: ip igmp snooping vlan {vlan} immediate-leave
     undo: no ip igmp snooping vlan {vlan} immediate-leave
     proof: show ip igmp snooping vlan {vlan}
-    watch: only with one host at each port
+    watch: use fast leave only if each port has a single host
     source: remembered
     verified: false
   unregistered flooded:
     lines: ip igmp snooping unregistered floodall
     undo: no ip igmp snooping unregistered floodall
     proof: show ip igmp snooping
-    watch: it holds for all VLANs
+    watch: this setting applies to all VLANs
     source: remembered
     verified: false
   mtu:
@@ -104,7 +105,7 @@ changes:
     proof: show interfaces mtu
     watch: >-
       the value includes 18 bytes of Ethernet header and checksum; add 4 if any port is tagged; it applies to
-      all ports, and older releases have "mtu" at each port
+      all ports, whereas older releases use a per-port "mtu" command
     source: remembered
     verified: false
   storm control:
@@ -118,7 +119,7 @@ changes:
       no storm-control multicast
       exit
     proof: show storm-control all
-    watch: it counts only groups without a member
+    watch: the limit applies only to traffic for groups that have no members
     source: storm-control
     verified: true
   mld snooping on:

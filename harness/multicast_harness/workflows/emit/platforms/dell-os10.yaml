@@ -1,6 +1,6 @@
 title: Dell OS10 (SmartFabric)
 profiles: [dell-os10]
-typed: in configuration mode (configure terminal); write memory keeps it
+typed: in configuration mode (configure terminal), then save the configuration with "write memory"
 versions: [2, 3]
 mtu_header: 32
 
@@ -8,13 +8,13 @@ sources:
   guide-mx9116n: >-
     Dell, MX9116n User Guide, pages 696 and 701
   reference-s3048: >-
-    Dell, OS10 Reference Guide for S3048-ON, page 363; the address in the form of running configurations
+    Dell, OS10 Reference Guide for S3048-ON, page 363; the address syntax is taken from running configurations
   guide-s4112: >-
     Dell, OS10 User Guide for S4112, page 1031
   disa: >-
     DISA guide for Dell OS10, rule OS10-L2S-000170
   remembered: >-
-    General knowledge of OS10; no document was found for these lines
+    General knowledge of OS10; no documentation was found for these commands
 
 changes:
   snooping off:
@@ -43,8 +43,8 @@ changes:
        no ip igmp snooping querier
     proof: show ip igmp snooping interface vlan {vlan}
     watch: >-
-      where the VLAN has an address, leave out that line, which would replace it; older releases do not take a
-      querier in a VLT pair
+      if the VLAN already has an IP address, omit the "ip address" command, which would replace it; older
+      releases do not support a querier in a VLT pair
     source: reference-s3048
     verified: true
   querier address:
@@ -95,14 +95,14 @@ changes:
       interface vlan{vlan}
        no ip igmp snooping fast-leave
     proof: show running-configuration
-    watch: only with one host at each port
+    watch: use fast leave only if each port has a single host
     source: remembered
     verified: false
   unregistered flooded:
     lines: no multicast snooping flood-restrict
     undo: multicast snooping flood-restrict
     proof: show running-configuration
-    watch: it holds for all VLANs; the S4248 does not have it
+    watch: this setting applies to all VLANs, and is not available on the S4248
     source: guide-mx9116n
     verified: true
   mtu:

@@ -1,6 +1,6 @@
 title: Dell OS9 (Force10)
 profiles: [dell-force10]
-typed: in configuration mode (configure); write memory keeps it
+typed: in configuration mode (configure), then save the configuration with "write memory"
 versions: [2]
 snoops_first: true
 mtu_header: 18
@@ -17,14 +17,14 @@ sources:
   z9000: >-
     Dell, Force10 Z9000 Command Reference, page 674
   remembered: >-
-    General knowledge of OS9; no document was found for these lines
+    General knowledge of OS9; no documentation was found for these commands
 
 changes:
   snooping on:
     lines: ip igmp snooping enable
     undo: no ip igmp snooping enable
     proof: show running-config
-    watch: all VLANs snoop then, but for the default VLAN
+    watch: this enables snooping in all VLANs except the default VLAN
     source: commands
     verified: true
   snooping off:
@@ -41,7 +41,7 @@ changes:
     lines: ip igmp snooping enable
     undo: no ip igmp snooping enable
     proof: show running-config
-    watch: the default VLAN does not snoop even then
+    watch: snooping remains disabled in the default VLAN
     source: commands
     verified: true
   querier on:
@@ -54,8 +54,8 @@ changes:
        no ip igmp snooping querier
     proof: show ip igmp interface vlan {vlan}
     watch: >-
-      where the VLAN has an address, leave out that line, which would replace it; it does not start where a
-      router port is set by hand
+      if the VLAN already has an IP address, omit the "ip address" command, which would replace it; the
+      querier does not start if the VLAN has a static router port
     source: guide
     verified: true
   querier address:
@@ -86,7 +86,7 @@ changes:
       interface vlan {vlan}
        no ip igmp snooping mrouter interface {port}
     proof: show ip igmp snooping mrouter
-    watch: it stops the switch's own querier in this VLAN
+    watch: a static router port stops the switch's own querier in this VLAN
     source: guide
     verified: true
   static group:
@@ -97,7 +97,7 @@ changes:
       interface vlan {vlan}
        no ip igmp static-group {group}
     proof: show ip igmp groups
-    watch: for VLANs that are routed
+    watch: this command applies to routed VLANs
     source: z9000
     verified: true
   fast leave on:
@@ -108,14 +108,14 @@ changes:
       interface vlan {vlan}
        no ip igmp snooping fast-leave
     proof: show running-config interface vlan {vlan}
-    watch: only with one host at each port
+    watch: use fast leave only if each port has a single host
     source: io-aggregator
     verified: true
   unregistered flooded:
     lines: ip igmp snooping flood
     undo: no ip igmp snooping flood
     proof: show running-config
-    watch: it holds for all VLANs
+    watch: this setting applies to all VLANs
     source: io-aggregator
     verified: true
   mtu:

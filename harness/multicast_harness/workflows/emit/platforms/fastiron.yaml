@@ -1,22 +1,22 @@
 title: FastIron (Brocade and Ruckus ICX, FCX)
 profiles: [brocade-icx]
-typed: in configuration mode (configure terminal); write memory keeps it
+typed: in configuration mode (configure terminal), then save the configuration with "write memory"
 versions: [2, 3]
 snoops_first: true
 
 sources:
   tofu: >-
-    Running configurations of FastIron 09.0.10 in the tests of a configuration tool
+    FastIron 09.0.10 running configurations from the tests of a configuration tool
   runbook: >-
-    Runbook and record of changes of a network with ICX switches
+    Runbook and change log of a network with ICX switches
   guide-7150: >-
-    Guide of an administrator for the ICX 7150 with FastIron 08.0.90
+    An administrator's guide to the ICX 7150 with FastIron 08.0.90
   guide: >-
     Brocade, FastIron IP Multicast Configuration Guide 53-1003085-02, pages 24 and 25
   guide-l2: >-
     Brocade, FastIron Platform and Layer 2 Switching Configuration Guide, IGMP/MLD snooping on MCT cluster devices
   remembered: >-
-    General knowledge of FastIron; no document was found for these lines
+    General knowledge of FastIron; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -28,7 +28,7 @@ changes:
        no multicast passive
     proof: show ip multicast vlan {vlan}
     shows: vlan cfg passive
-    watch: it needs a querier elsewhere, else members are lost after 260 s
+    watch: another device must act as the querier; otherwise memberships expire after 260 s
     source: runbook
     verified: true
   snooping off:
@@ -40,7 +40,9 @@ changes:
        no multicast disable-igmp-snoop
     proof: show ip multicast vlan {vlan}
     shows: is not enabled
-    watch: for a VLAN without a multicast line of its own; where it has one, take that line back
+    watch: >-
+      use this command if the VLAN has no "multicast" command in its configuration; otherwise remove that
+      command instead
     source: tofu
     verified: true
   snooping on everywhere:
@@ -48,7 +50,7 @@ changes:
     undo: no ip multicast
     proof: show ip multicast
     shows: glb cfg passive
-    watch: it needs a querier in each VLAN
+    watch: each VLAN needs a querier
     source: guide-l2
     verified: true
   querier on:
@@ -60,7 +62,9 @@ changes:
        no multicast active
     proof: show ip multicast vlan {vlan}
     shows: vlan cfg active
-    watch: it switches snooping on, too; the queries come from the VLAN's ve, or from the management address
+    watch: >-
+      this also enables snooping; queries are sent from the address of the VLAN's ve interface, or from the
+      management address
     source: runbook
     verified: true
   querier off:
@@ -82,7 +86,7 @@ changes:
       interface ve {vlan}
        no ip address {address}/{prefix}
     proof: show ip multicast vlan {vlan}
-    watch: the VLAN must have this interface (router-interface ve {vlan})
+    watch: this interface must be assigned to the VLAN (router-interface ve {vlan})
     source: remembered
     verified: false
   querier version:
@@ -94,7 +98,7 @@ changes:
        no multicast version {version}
     proof: show ip multicast vlan {vlan}
     shows: cfg V{version}
-    watch: this line alone switches neither snooping nor a querier on
+    watch: this command alone enables neither snooping nor the querier
     source: tofu
     verified: true
   querier interval:
@@ -102,7 +106,7 @@ changes:
     undo: no ip multicast query-interval {seconds}
     proof: show ip multicast
     shows: Query={seconds}
-    watch: it holds for all VLANs
+    watch: this setting applies to all VLANs
     source: guide-7150
     verified: true
   router port:
@@ -134,21 +138,21 @@ changes:
       vlan {vlan}
        no multicast fast-leave-v2
     proof: show ip multicast vlan {vlan}
-    watch: only with one host at each port; for IGMPv3 it is "multicast tracking"
+    watch: use fast leave only if each port has a single host; for IGMPv3, use "multicast tracking" instead
     source: guide
     verified: true
   unregistered flooded:
     lines: ip multicast flood-unregistered
     undo: no ip multicast flood-unregistered
     proof: show running-config
-    watch: it holds for all VLANs; older releases do not have it
+    watch: this setting applies to all VLANs, and is not available in older releases
     source: runbook
     verified: true
   mtu:
     lines: jumbo
     undo: no jumbo
     proof: show jumbo
-    watch: it works after write memory and reload only, on all ports
+    watch: this takes effect only after "write memory" and a reload, and it applies to all ports
     source: remembered
     verified: false
   storm control:
@@ -159,7 +163,7 @@ changes:
       interface ethernet {port}
        no multicast limit
     proof: show running-config
-    watch: the unit differs by model
+    watch: the unit of the limit depends on the model
     source: remembered
     verified: false
   mld snooping on:

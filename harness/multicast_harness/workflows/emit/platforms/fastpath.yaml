@@ -1,6 +1,6 @@
 title: FASTPATH (Netgear M4300, M4250, 7300; EdgeSwitch)
 profiles: [netgear-m4300]
-typed: at the prompt that ends with "#"; write memory keeps it
+typed: at the privileged prompt, which ends with "#", then save the configuration with "write memory"
 versions: [1, 2]
 mtu_header: 18
 
@@ -8,7 +8,7 @@ sources:
   manual: >-
     Netgear, M4300 CLI Manual, software 12, pages 569 to 587
   remembered: >-
-    General knowledge of FASTPATH; no document was found for these lines
+    General knowledge of FASTPATH; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -25,7 +25,8 @@ changes:
       exit
     proof: show igmpsnooping
     watch: >-
-      with firmware 12 members hear nothing until they answer a query, so first have a querier that asks
+      with firmware 12, members receive no multicast until they answer a query, so make sure that a querier is
+      running first
     source: manual
     verified: true
   snooping off:
@@ -67,7 +68,9 @@ changes:
       no set igmp querier {vlan} address
       exit
     proof: show igmpsnooping querier vlan {vlan}
-    watch: it asks only where the VLAN snoops, and in IGMPv1 until "set igmp querier version 2" is typed, too
+    watch: >-
+      the querier runs only in VLANs with snooping enabled, and uses IGMPv1 unless you also enter "set igmp
+      querier version 2"
     source: manual
     verified: true
   querier address:
@@ -92,7 +95,7 @@ changes:
       no set igmp querier version
       exit
     proof: show igmpsnooping querier
-    watch: it holds for all VLANs; as delivered it is 1
+    watch: this setting applies to all VLANs; the default is version 1
     source: manual
     verified: true
   querier interval:
@@ -105,7 +108,7 @@ changes:
       no set igmp querier query-interval
       exit
     proof: show igmpsnooping querier
-    watch: it holds for all VLANs
+    watch: this setting applies to all VLANs
     source: manual
     verified: true
   router port:
@@ -137,7 +140,7 @@ changes:
       no macfilter {mac} {vlan}
       exit
     proof: show mac-address-table staticfiltering
-    watch: it goes by MAC address, which 32 groups share
+    watch: the entry matches a MAC address, and 32 multicast groups share each MAC address
     source: remembered
     verified: false
   fast leave on:
@@ -151,8 +154,8 @@ changes:
       exit
     proof: show igmpsnooping fast-leave
     watch: >-
-      only with one host at each port; firmware 12 switches it on by itself at ports without a spanning tree
-      neighbour (off: no set igmp fast-leave auto-assignment)
+      use fast leave only if each port has a single host; firmware 12 enables it automatically on ports
+      without a spanning tree neighbour, unless you enter "no set igmp fast-leave auto-assignment"
     source: manual
     verified: true
   mtu:

@@ -1,6 +1,7 @@
 title: Huawei VRP
 profiles: [huawei]
-typed: in system view (system-view); newer releases need "commit" behind it, and save keeps it
+typed: >-
+  in system view (system-view), then enter "commit" on newer releases and save the configuration with "save"
 versions: [1, 2, 3]
 snoops_first: true
 
@@ -12,9 +13,9 @@ sources:
   static: >-
     Huawei, product documentation, examples with static router ports and static groups of Layer 2 multicast
   notes: >-
-    Notes on the commands of VRP (igmp-snooping version, multicast drop-unknown)
+    Notes on VRP commands (igmp-snooping version, multicast drop-unknown)
   remembered: >-
-    General knowledge of VRP; no document was found for these lines
+    General knowledge of VRP; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -34,7 +35,7 @@ changes:
     lines: undo igmp-snooping enable
     undo: igmp-snooping enable
     proof: display igmp-snooping
-    watch: it takes the snooping lines of all VLANs away on some releases, so save the configuration first
+    watch: on some releases this removes the snooping settings of all VLANs, so save the configuration first
     source: remembered
     verified: false
   querier on:
@@ -50,8 +51,8 @@ changes:
        quit
     proof: display igmp-snooping querier vlan {vlan}
     watch: >-
-      not where the VLAN's interface runs IGMP or PIM; without an address it asks from 192.168.0.1; newest releases
-      write "igmp snooping" for "igmp-snooping"
+      the querier cannot be used if the VLAN interface runs IGMP or PIM; its default source address is
+      192.168.0.1; the newest releases use "igmp snooping" instead of "igmp-snooping"
     source: guide
     verified: true
   querier address:
@@ -100,7 +101,7 @@ changes:
        undo igmp-snooping query-interval
        quit
     proof: display igmp-snooping vlan {vlan}
-    watch: as delivered it is 60 s, and other makers' queriers have 125 s
+    watch: the default query interval is 60 s, whereas other vendors use 125 s
     source: guide
     verified: true
   querier max response:
@@ -149,7 +150,7 @@ changes:
        undo igmp-snooping prompt-leave
        quit
     proof: display igmp-snooping vlan {vlan}
-    watch: only with one host at each port
+    watch: use fast leave only if each port has a single host
     source: prompt-leave
     verified: true
   unregistered flooded:

@@ -1,6 +1,7 @@
 title: Juniper EX and QFX with ELS (2300, 3400, 4300 and later)
 profiles: [juniper-els]
-typed: in configuration mode (configure), then "commit confirmed 5" and, if all is well, commit
+typed: >-
+  in configuration mode (configure), then enter "commit confirmed 5", followed by "commit" if everything works
 versions: [2]
 mtu_header: 14
 
@@ -8,11 +9,11 @@ sources:
   mtu: >-
     Juniper, Network Interfaces for EX4300 Switches (media MTU, encapsulation overhead)
   statements: >-
-    Juniper, statements vlan, l2-querier and query-interval of IGMP snooping for QFX and EX with ELS
+    Juniper, IGMP snooping statements vlan, l2-querier and query-interval for QFX and EX with ELS
   terraform: >-
-    Terraform provider for Junos, its resources for IGMP snooping and storm control
+    IGMP snooping and storm control resources of the Terraform provider for Junos
   remembered: >-
-    General knowledge of Junos; no document was found for these lines
+    General knowledge of Junos; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -20,8 +21,8 @@ changes:
     undo: delete protocols igmp-snooping vlan {vlan_name}
     proof: show igmp snooping membership
     watch: >-
-      members hear nothing until they answer a query, so first have a querier that asks; the undo takes all of the
-      VLAN's snooping lines away
+      members receive no multicast until they answer a query, so make sure that a querier is running first;
+      the undo command removes all snooping settings from the VLAN
     source: statements
     verified: true
   snooping off everywhere:
@@ -34,7 +35,7 @@ changes:
     lines: set protocols igmp-snooping vlan {vlan_name} l2-querier source-address {address}
     undo: delete protocols igmp-snooping vlan {vlan_name} l2-querier
     proof: show igmp snooping interface
-    watch: these lines switch snooping on in the VLAN, too; QFabric writes igmp-querier for l2-querier
+    watch: this also enables snooping in the VLAN; QFabric uses "igmp-querier" instead of "l2-querier"
     source: statements
     verified: true
   querier interval:
@@ -67,7 +68,7 @@ changes:
     lines: set protocols igmp-snooping vlan {vlan_name} immediate-leave
     undo: delete protocols igmp-snooping vlan {vlan_name} immediate-leave
     proof: show igmp snooping interface
-    watch: only with one host at each port
+    watch: use fast leave only if each port has a single host
     source: statements
     verified: true
   mtu:
@@ -76,7 +77,7 @@ changes:
     proof: show interfaces {port}
     watch: >-
       the value includes the 14-byte Ethernet header; add 4 on a tagged port, and do not exceed 9216; the port
-      goes down for a moment
+      goes down briefly
     source: mtu
     verified: true
   storm control:

@@ -1,6 +1,7 @@
 title: Juniper EX before ELS (2200 to 4500, 8200)
 profiles: [juniper-ex]
-typed: in configuration mode (configure), then "commit confirmed 5" and, if all is well, commit
+typed: >-
+  in configuration mode (configure), then enter "commit confirmed 5", followed by "commit" if everything works
 versions: [1, 2, 3]
 mtu_header: 14
 
@@ -8,18 +9,18 @@ sources:
   mtu: >-
     Juniper, Network Interfaces for EX4300 Switches (media MTU, encapsulation overhead)
   statements: >-
-    Juniper, statements vlan, static and immediate-leave of IGMP snooping for EX switches
+    Juniper, IGMP snooping statements vlan, static and immediate-leave for EX switches
   igmp-interface: >-
-    Juniper, hierarchy edit protocols igmp interface
+    Juniper, reference for the [edit protocols igmp interface] hierarchy
   remembered: >-
-    General knowledge of Junos; no document was found for these lines
+    General knowledge of Junos; no documentation was found for these commands
 
 changes:
   snooping off:
     lines: set protocols igmp-snooping vlan {vlan_name} disable
     undo: delete protocols igmp-snooping vlan {vlan_name} disable
     proof: show igmp-snooping vlans
-    watch: the list then has no row for this VLAN
+    watch: once snooping is disabled, the output no longer lists this VLAN
     source: statements
     verified: true
   snooping off everywhere:
@@ -32,14 +33,15 @@ changes:
     lines: set protocols igmp interface vlan.{vlan}
     undo: delete protocols igmp interface vlan.{vlan}
     proof: show igmp interface vlan.{vlan}
-    watch: it asks only where the VLAN has a routed interface (l3-interface vlan.{vlan}) with an address
+    watch: >-
+      the querier runs only if the VLAN has a routed interface (l3-interface vlan.{vlan}) with an IP address
     source: igmp-interface
     verified: true
   querier address:
     lines: set interfaces vlan unit {vlan} family inet address {address}/{prefix}
     undo: delete interfaces vlan unit {vlan} family inet address {address}/{prefix}
     proof: show igmp interface vlan.{vlan}
-    watch: the VLAN must have this interface (l3-interface vlan.{vlan})
+    watch: this interface must be assigned to the VLAN (l3-interface vlan.{vlan})
     source: remembered
     verified: false
   querier version:
@@ -52,7 +54,7 @@ changes:
     lines: set protocols igmp query-interval {seconds}
     undo: delete protocols igmp query-interval
     proof: show igmp interface
-    watch: it holds for all interfaces
+    watch: this setting applies to all interfaces
     source: remembered
     verified: false
   router port:
@@ -71,7 +73,7 @@ changes:
     lines: set protocols igmp-snooping vlan {vlan_name} immediate-leave
     undo: delete protocols igmp-snooping vlan {vlan_name} immediate-leave
     proof: show igmp-snooping vlans {vlan_name} detail
-    watch: only with one host at each port
+    watch: use fast leave only if each port has a single host
     source: statements
     verified: true
   mtu:
@@ -80,7 +82,7 @@ changes:
     proof: show interfaces {port}
     watch: >-
       the value includes the 14-byte Ethernet header; add 4 on a tagged port, and do not exceed 9216; the port
-      goes down for a moment
+      goes down briefly
     source: mtu
     verified: true
   storm control:

@@ -1,22 +1,25 @@
 title: Juniper SRX
 profiles: [juniper-srx]
-typed: in configuration mode (configure), then "commit confirmed 5" and, if all is well, commit
+typed: >-
+  in configuration mode (configure), then enter "commit confirmed 5", followed by "commit" if everything works
 versions: [1, 2, 3]
 
 sources:
   igmp-interface: >-
-    Juniper, hierarchy edit protocols igmp interface
+    Juniper, reference for the [edit protocols igmp interface] hierarchy
   statements: >-
-    Juniper, statement vlan of IGMP snooping, with its form for the SRX 210
+    Juniper, IGMP snooping statement vlan, including its syntax on the SRX 210
   remembered: >-
-    General knowledge of Junos; no document was found for these lines
+    General knowledge of Junos; no documentation was found for these commands
 
 changes:
   snooping off:
     lines: set protocols igmp-snooping vlan {vlan_name} disable
     undo: delete protocols igmp-snooping vlan {vlan_name} disable
     proof: show igmp-snooping vlans
-    watch: newer models do not have "disable"; there "delete protocols igmp-snooping vlan {vlan_name}" does it
+    watch: >-
+      newer models do not support "disable"; on those, use "delete protocols igmp-snooping vlan {vlan_name}"
+      instead
     source: statements
     verified: true
   querier on:
@@ -24,8 +27,8 @@ changes:
     undo: delete protocols igmp interface {interface}
     proof: show igmp interface {interface}
     watch: >-
-      the zone must let IGMP in (host-inbound-traffic protocols igmp), else it hears neither reports nor other
-      queriers
+      the security zone must allow inbound IGMP (host-inbound-traffic protocols igmp); otherwise the device
+      receives neither reports nor queries from other queriers
     source: igmp-interface
     verified: true
   querier version:

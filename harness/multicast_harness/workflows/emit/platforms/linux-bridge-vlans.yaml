@@ -1,14 +1,16 @@
-title: Linux bridge, a VLAN by itself
+title: Linux bridge, per-VLAN settings
 profiles: [linux-bridge, linux-4.20, linux-4.19, linux-3.9]
 of_vlans: true
-typed: as root; it holds until the bridge is made anew, and needs VLAN filtering and Linux 5.15
+typed: >-
+  as root; the changes require VLAN filtering and Linux 5.15 or later, and are lost when the bridge is
+  recreated
 versions: [2, 3]
 
 sources:
   manual: >-
     iproute2 6.1, manual page bridge(8), bridge vlan global set
   remembered: >-
-    General knowledge; the manual page has no ranges of VLANs
+    General knowledge; the manual page does not document VLAN ranges
 
 changes:
   snooping on:
@@ -40,7 +42,7 @@ changes:
     lines: bridge vlan global set dev {bridge} vid {vlan} mcast_query_interval {hundredths}
     undo: bridge vlan global set dev {bridge} vid {vlan} mcast_query_interval 12500
     proof: bridge -d vlan global show dev {bridge} vid {vlan}
-    watch: it counts hundredths of a second
+    watch: the value is in hundredths of a second
     source: manual
     verified: true
   static group:
@@ -53,6 +55,6 @@ changes:
     lines: bridge vlan add dev {port} vid 2-4094
     undo: bridge vlan del dev {port} vid 2-4094
     proof: bridge vlan show dev {port}
-    watch: the undo takes the old VLANs away, too; add those again
+    watch: the undo command also removes the original VLANs, so add them again afterwards
     source: remembered
     verified: false

@@ -1,12 +1,12 @@
 title: Linux bridge
 profiles: [linux-bridge, linux-4.20, linux-4.19, linux-3.9]
-typed: as root; it holds until the bridge is made anew
-kept_in: below "iface {bridge}" in /etc/network/interfaces
+typed: as root; the changes are lost when the bridge is recreated
+kept_in: to the "iface {bridge}" stanza in /etc/network/interfaces
 versions: [2, 3]
 
 sources:
   measured: >-
-    Tried on Linux 6.18 with iproute2 6.1, in network namespaces
+    Tested on Linux 6.18 with iproute2 6.1, in network namespaces
 
 changes:
   snooping off:
@@ -16,8 +16,8 @@ changes:
     proof: ip -d link show {bridge}
     shows: mcast_snooping 0
     watch: >-
-      nothing is lost when it is switched off; on again it cuts members off for up to 10 s, unless the bridge's own
-      querier is off before and on after it, and asks with IGMPv3
+      disabling snooping causes no loss; re-enabling it interrupts multicast for up to 10 s, unless the
+      bridge's own querier uses IGMPv3 and is disabled before the change and enabled after it
     source: measured
     verified: true
   snooping on:
@@ -27,8 +27,8 @@ changes:
     proof: ip -d link show {bridge}
     shows: mcast_snooping 1
     watch: >-
-      members are cut off for up to 10 s if the bridge's own querier is on: switch it off before and on after this
-      line
+      if the bridge's own querier is enabled, members lose multicast for up to 10 s; disable the querier
+      before this command and enable it again afterwards
     source: measured
     verified: true
   querier on:
@@ -41,7 +41,7 @@ changes:
       post-up echo 1 > /sys/class/net/$IFACE/bridge/multicast_querier
     proof: ip -d link show {bridge}
     shows: mcast_querier 1
-    watch: without an IPv4 address on the bridge it asks from 0.0.0.0
+    watch: if the bridge has no IPv4 address, it sends queries from 0.0.0.0
     source: measured
     verified: true
   querier address:
@@ -50,7 +50,7 @@ changes:
     keep: post-up echo 1 > /sys/class/net/$IFACE/bridge/multicast_query_use_ifaddr
     proof: ip -d link show {bridge}
     shows: mcast_query_use_ifaddr 1
-    watch: it takes the IPv4 address of the bridge, which must have one
+    watch: queries are sent from the bridge's IPv4 address, so the bridge must have an address
     source: measured
     verified: true
   querier version:
@@ -67,7 +67,9 @@ changes:
     keep: post-up echo {hundredths} > /sys/class/net/$IFACE/bridge/multicast_query_interval
     proof: ip -d link show {bridge}
     shows: mcast_query_interval {hundredths}
-    watch: it counts hundredths of a second; change mcast_membership_interval and mcast_querier_interval with it
+    watch: >-
+      the value is in hundredths of a second; adjust mcast_membership_interval and mcast_querier_interval to
+      match
     source: measured
     verified: true
   querier max response:
@@ -76,7 +78,7 @@ changes:
     keep: post-up echo {hundredths} > /sys/class/net/$IFACE/bridge/multicast_query_response_interval
     proof: ip -d link show {bridge}
     shows: mcast_query_response_interval {hundredths}
-    watch: it counts hundredths of a second
+    watch: the value is in hundredths of a second
     source: measured
     verified: true
   router port:
@@ -91,7 +93,7 @@ changes:
     undo: bridge mdb del dev {bridge} port {port} grp {group}
     proof: bridge mdb show dev {bridge}
     shows: port {port} grp {group} permanent
-    watch: a bridge with VLAN filtering needs "vid" and the VLAN's number behind it
+    watch: if the bridge uses VLAN filtering, append "vid" and the VLAN ID to the command
     source: measured
     verified: true
   fast leave on:
@@ -99,7 +101,7 @@ changes:
     undo: bridge link set dev {port} fastleave off
     proof: bridge -d link show dev {port}
     shows: fastleave on
-    watch: only with one host at the port
+    watch: use fast leave only if a single host is connected to the port
     source: measured
     verified: true
   unregistered flooded:
@@ -107,7 +109,9 @@ changes:
     undo: bridge link set dev {port} mcast_flood off
     proof: bridge -d link show dev {port}
     shows: mcast_flood on
-    watch: it counts only while no querier is known; afterwards such groups go to router ports
+    watch: >-
+      this setting has an effect only while there is no querier; once a querier is present, unregistered
+      groups are forwarded to router ports
     source: measured
     verified: true
   mtu:
@@ -119,6 +123,6 @@ changes:
       ip link set dev {port} mtu 1500
     proof: ip link show {bridge}
     shows: mtu {mtu}
-    watch: the first line for each port; a port with less drops larger frames without a word
+    watch: repeat the first command for each port; a port with a smaller MTU silently drops larger frames
     source: measured
     verified: true

@@ -1,11 +1,11 @@
-title: a Linux host
+title: Linux host
 profiles: []
-typed: as root; it holds until the next start
+typed: as root; the changes are lost at the next reboot
 versions: []
 
 sources:
   tried: >-
-    Tried on Linux 6.18, in network namespaces
+    Tested on Linux 6.18, in network namespaces
   bonding: >-
     Linux, Documentation/networking/bonding.rst, lacp_rate
 
@@ -14,7 +14,7 @@ changes:
     lines: sysctl -w net.ipv4.conf.all.rp_filter=2
     undo: sysctl -w net.ipv4.conf.all.rp_filter=1
     proof: sysctl net.ipv4.conf.all.rp_filter
-    watch: a file in /etc/sysctl.d keeps it
+    watch: to make the setting persistent, add it to a file in /etc/sysctl.d
     source: tried
     verified: true
   interface for multicast:
@@ -22,7 +22,7 @@ changes:
     undo: ip route del 224.0.0.0/4 dev {interface}
     proof: ip route get 239.192.0.1
     shows: dev {interface}
-    watch: programs choose their interface when they start, so restart corosync after it
+    watch: programs select their multicast interface at start-up, so restart corosync after this change
     source: tried
     verified: true
   igmp version of host:
@@ -31,14 +31,14 @@ changes:
       sysctl -w net.ipv4.conf.{interface}.force_igmp_version=0
     undo: sysctl -w net.ipv4.conf.{interface}.force_igmp_version={version}
     proof: cat /proc/net/igmp
-    watch: remove the setting from /etc/sysctl.conf and /etc/sysctl.d, too
+    watch: also remove the setting from /etc/sysctl.conf and /etc/sysctl.d
     source: tried
     verified: true
   firewall rule:
     lines: iptables {rule}
     undo: iptables {rule_undone}
     proof: iptables -vnL
-    watch: it is lost with the next start, and when the firewall's own program loads its rules again
+    watch: the rule is lost at the next reboot, and whenever the firewall service reloads its rules
     source: tried
     verified: true
   mtu:
@@ -46,7 +46,7 @@ changes:
     undo: ip link set dev {interface} mtu {mtu_before}
     proof: ip link show {interface}
     shows: mtu {mtu}
-    watch: the switches first, then the hosts
+    watch: change the MTU on the switches first, and then on the hosts
     source: tried
     verified: true
   memberships of a socket:
@@ -54,7 +54,9 @@ changes:
     undo: sysctl -w net.ipv4.igmp_max_memberships={count_before}
     proof: sysctl net.ipv4.igmp_max_memberships
     shows: "{count}"
-    watch: a file in /etc/sysctl.d keeps it; programs join again when they start
+    watch: >-
+      to make the setting persistent, add it to a file in /etc/sysctl.d; restart the programs so that they
+      join their groups again
     source: tried
     verified: true
   lacp rate:
@@ -62,6 +64,6 @@ changes:
     undo: ip link set dev {bond} type bond lacp_rate slow
     proof: cat /proc/net/bonding/{bond}
     shows: "LACP rate: fast"
-    watch: set the same rate on the switch
+    watch: set the same LACP rate on the switch
     source: bonding
     verified: true

@@ -1,6 +1,6 @@
 title: MikroTik RouterOS
 profiles: [mikrotik]
-typed: in the terminal; it is kept at once
+typed: in the terminal; the changes are saved immediately
 versions: [2, 3]
 snoops_first: true
 
@@ -10,9 +10,9 @@ sources:
   switching: >-
     MikroTik help, Bridging and Switching (multicast table, hardware offloading)
   runbook: >-
-    Runbook of a network with three CRS309
+    Runbook of a network with three CRS309 switches
   remembered: >-
-    General knowledge of RouterOS; no document was found for these lines
+    General knowledge of RouterOS; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -21,8 +21,8 @@ changes:
     proof: /interface bridge print
     shows: igmp-snooping=yes
     watch: >-
-      it holds for all VLANs of the bridge, and for IPv6; on many switch chips all traffic then goes through the
-      CPU (not on CRS3xx and CRS5xx)
+      this setting applies to all VLANs on the bridge, and also to IPv6; on many switch chips (but not on
+      CRS3xx and CRS5xx), it causes all traffic to be forwarded by the CPU
     source: snooping
     verified: true
   querier on:
@@ -31,7 +31,8 @@ changes:
     proof: /interface bridge monitor {bridge} once
     shows: igmp-querier
     watch: >-
-      look at the next switch, since this one never lists itself; it asks untagged only, from 0.0.0.0, so a tagged VLAN needs a querier elsewhere
+      verify on a neighbouring switch, because this switch never lists itself as the querier; it sends only
+      untagged queries, from 0.0.0.0, so a tagged VLAN needs a querier on another device
     source: snooping
     verified: true
   querier version:
@@ -44,7 +45,7 @@ changes:
     lines: /interface bridge set {bridge} query-interval={seconds}s
     undo: /interface bridge set {bridge} query-interval=2m5s
     proof: /interface bridge print detail
-    watch: change membership-interval and querier-interval with it
+    watch: adjust membership-interval and querier-interval to match
     source: snooping
     verified: true
   querier max response:
@@ -64,20 +65,22 @@ changes:
     - lines: /interface bridge mdb add bridge={bridge} group={group} interface={port} vid={vlan}
       undo: /interface bridge mdb remove [find group={group}]
       proof: /interface bridge mdb print where group={group}
-      watch: for RouterOS 7.19 and later; releases 7.7 to 7.18 call the argument "ports" instead of "interface"
+      watch: >-
+        this syntax is for RouterOS 7.19 and later; releases 7.7 to 7.18 call the argument "ports" instead of
+        "interface"
       source: switching
       verified: true
     - lines: /interface bridge mdb add bridge={bridge} group={group} ports={port} vid={vlan}
       undo: /interface bridge mdb remove [find group={group}]
       proof: /interface bridge mdb print where group={group}
-      watch: for RouterOS 7.7 to 7.18
+      watch: this syntax is for RouterOS 7.7 to 7.18
       source: switching
       verified: true
   fast leave on:
     lines: /interface bridge port set [find interface={port}] fast-leave=yes
     undo: /interface bridge port set [find interface={port}] fast-leave=no
     proof: /interface bridge port print detail
-    watch: only with one host at the port
+    watch: use fast leave only if a single host is connected to the port
     source: snooping
     verified: true
   unregistered flooded:
@@ -94,7 +97,7 @@ changes:
       /interface bridge set {bridge} mtu=1500
       /interface ethernet set {port} mtu=1500
     proof: /interface print
-    watch: the link drops for a moment, and the largest l2mtu differs by model
+    watch: the link goes down briefly, and the maximum l2mtu depends on the model
     source: remembered
     verified: false
   storm control:

@@ -1,11 +1,13 @@
-title: Netgear smart switches, by their web page
+title: Netgear smart switches (web interface)
 profiles: [netgear-smart]
-typed: on the switch's web page; Maintenance > Save Configuration keeps it, where there is one
+typed: >-
+  in the switch's web interface, then save them with Maintenance > Save Configuration if your model has that
+  page
 versions: [1, 2]
 
 sources:
   remembered: >-
-    General knowledge of Netgear's web pages, whose names differ by model and firmware
+    General knowledge of Netgear's web interface, whose page names vary by model and firmware
 
 changes:
   snooping on:
@@ -14,7 +16,7 @@ changes:
       Switching > Multicast > IGMP Snooping > VLAN Configuration: VLAN ID {vlan} > Add
     undo: |
       Switching > Multicast > IGMP Snooping > VLAN Configuration: VLAN ID {vlan} > Delete
-    proof: the VLAN's row on that page
+    proof: check the row for the VLAN on the same page
     source: remembered
     verified: false
   snooping off everywhere:
@@ -22,7 +24,7 @@ changes:
       Switching > Multicast > IGMP Snooping > Configuration: Admin Mode Disable > Apply
     undo: |
       Switching > Multicast > IGMP Snooping > Configuration: Admin Mode Enable > Apply
-    proof: the same page
+    proof: check the setting on the same page
     source: remembered
     verified: false
   querier on:
@@ -31,23 +33,23 @@ changes:
       Switching > Multicast > IGMP Snooping > Querier VLAN Configuration: VLAN ID {vlan}, address {address} > Add
     undo: |
       Switching > Multicast > IGMP Snooping > Querier VLAN Configuration: VLAN ID {vlan} > Delete
-    proof: the page Querier VLAN Status
-    watch: smaller models have no querier; then another switch in the VLAN has to ask
+    proof: check the Querier VLAN Status page
+    watch: smaller models have no querier; in that case, enable the querier on another switch in the VLAN
     source: remembered
     verified: false
   querier version:
     clicks: |
       Switching > Multicast > IGMP Snooping > Querier Configuration: IGMP Version {version} > Apply
     undo: |
-      Switching > Multicast > IGMP Snooping > Querier Configuration: the old IGMP Version > Apply
-    proof: the same page
+      Switching > Multicast > IGMP Snooping > Querier Configuration: restore the previous IGMP Version > Apply
+    proof: check the setting on the same page
     source: remembered
     verified: false
   querier interval:
     clicks: |
       Switching > Multicast > IGMP Snooping > Querier Configuration: Query Interval {seconds} > Apply
     undo: |
-      Switching > Multicast > IGMP Snooping > Querier Configuration: the old Query Interval > Apply
-    proof: the same page
+      Switching > Multicast > IGMP Snooping > Querier Configuration: restore the previous Query Interval > Apply
+    proof: check the setting on the same page
     source: remembered
     verified: false

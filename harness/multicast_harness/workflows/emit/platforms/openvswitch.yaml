@@ -1,12 +1,12 @@
 title: Open vSwitch
 profiles: [ovs, ovs-strict]
-typed: as root; it is kept in its database
+typed: as root; the changes are stored in the Open vSwitch database
 versions: []
-no_querier: Open vSwitch has no querier; another switch in the VLAN has to ask
+no_querier: Open vSwitch has no querier, so enable the querier on another switch in the VLAN
 
 sources:
   measured: >-
-    Tried with Open vSwitch 3.1.0, in network namespaces
+    Tested with Open vSwitch 3.1.0, in network namespaces
 
 changes:
   snooping on:
@@ -19,7 +19,9 @@ changes:
     lines: ovs-vsctl set Port {port} other_config:mcast-snooping-flood=true other_config:mcast-snooping-flood-reports=true
     undo: ovs-vsctl remove Port {port} other_config mcast-snooping-flood mcast-snooping-flood-reports
     proof: ovs-vsctl get Port {port} other_config
-    watch: Open vSwitch has no static router ports; these settings send all multicast and all reports to the port
+    watch: >-
+      Open vSwitch has no static router ports; instead, these settings forward all multicast traffic and all
+      reports to the port
     source: measured
     verified: true
   unregistered flooded:

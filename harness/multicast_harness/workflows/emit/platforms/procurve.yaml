@@ -1,21 +1,21 @@
 title: ProCurve or ArubaOS-Switch (HP 2530, 2920, 2930, 3810, 5400)
 profiles: [hp-procurve, hp-procurve-data-driven]
-typed: in configuration mode (configure); write memory keeps it
+typed: in configuration mode (configure), then save the configuration with "write memory"
 versions: [2, 3]
 snoops_first: true
 
 sources:
   aruba-16: >-
     HPE, ArubaOS-Switch 16.07 and 16.08 Multicast and Routing Guides (querier, interval, version, ip igmp);
-    the address in the form of running configurations
+    the address syntax is taken from running configurations
   guide-2920: >-
     HP 2920 Multicast and Routing Guide, page 14
   guide-2510g: >-
     HP 2510G Advanced Traffic Management Guide, Setting Fast-Leave
   mib: >-
-    HP's switch MIB, object for unknown multicast, and a script for the HP 2530
+    The unknown multicast object in HP's switch MIB, and a script for the HP 2530
   remembered: >-
-    General knowledge of ProCurve; no document was found for these lines
+    General knowledge of ProCurve; no documentation was found for these commands
 
 changes:
   snooping on:
@@ -26,7 +26,7 @@ changes:
       vlan {vlan}
        no ip igmp
     proof: show ip igmp vlan {vlan}
-    watch: where unjoined groups are filtered, members hear nothing until they answer a query
+    watch: if the switch filters unregistered groups, members receive no multicast until they answer a query
     source: aruba-16
     verified: true
   querier on:
@@ -39,7 +39,8 @@ changes:
        no ip igmp querier
     proof: show ip igmp vlan {vlan}
     watch: >-
-      it asks only where the VLAN has "ip igmp" and an address; where it has one, leave out the line that sets it
+      the querier runs only if the VLAN has "ip igmp" and an IP address; if it already has an address, omit
+      the "ip address" command
     source: aruba-16
     verified: true
   querier address:
@@ -60,7 +61,7 @@ changes:
       vlan {vlan}
        no ip igmp version
     proof: show ip igmp vlan {vlan} config
-    watch: version 3 from release 16 on
+    watch: IGMPv3 requires release 16 or later
     source: aruba-16
     verified: true
   querier interval:
@@ -91,7 +92,7 @@ changes:
       vlan {vlan}
        no ip igmp static-group {group}
     proof: show ip igmp vlan {vlan}
-    watch: the group then goes to every port of the VLAN
+    watch: the static group is forwarded to every port in the VLAN
     source: guide-2920
     verified: true
   fast leave on:
@@ -102,14 +103,14 @@ changes:
       vlan {vlan}
        no ip igmp fastleave {port}
     proof: show ip igmp vlan {vlan} config
-    watch: as delivered it is on, and works only where a single host is at the port
+    watch: fast leave is enabled by default, and takes effect only on ports that have a single host
     source: guide-2510g
     verified: true
   unregistered flooded:
     lines: no igmp filter-unknown-mcast
     undo: igmp filter-unknown-mcast
     proof: show igmp filter-unknown-mcast
-    watch: it holds for all VLANs
+    watch: this setting applies to all VLANs
     source: mib
     verified: true
   mtu:
@@ -120,7 +121,7 @@ changes:
       vlan {vlan}
        no jumbo
     proof: show vlans {vlan}
-    watch: it holds for all ports of the VLAN; the largest frame differs by model
+    watch: this setting applies to all ports in the VLAN; the maximum frame size depends on the model
     source: remembered
     verified: false
   storm control:

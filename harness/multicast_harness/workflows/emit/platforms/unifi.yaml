@@ -1,45 +1,46 @@
-title: Ubiquiti UniFi, by the controller
+title: Ubiquiti UniFi (controller)
 profiles: [unifi]
-typed: in the controller's pages, whose names change with its releases
+typed: in the controller's web interface, whose page names vary between releases
 versions: [2]
 
 sources:
   remembered: >-
-    General knowledge of the UniFi controller; Ubiquiti's pages could not be read
+    General knowledge of the UniFi controller; Ubiquiti's documentation was not accessible
 
 changes:
   snooping on:
     clicks: |
-      Settings > Networks > the network of VLAN {vlan}: IGMP Snooping on > Apply
+      Settings > Networks > select the network for VLAN {vlan}: IGMP Snooping on > Apply
     undo: |
-      Settings > Networks > the network of VLAN {vlan}: IGMP Snooping off > Apply
-    proof: the same page
-    watch: the switches get a new configuration, and their ports may pause for some seconds
+      Settings > Networks > select the network for VLAN {vlan}: IGMP Snooping off > Apply
+    proof: check the setting on the same page
+    watch: >-
+      the controller reprovisions the switches, which may interrupt traffic on their ports for a few seconds
     source: remembered
     verified: false
   querier on:
     clicks: |
-      Settings > Networks > the network of VLAN {vlan}: Querier Switch, choose this one, address {address} > Apply
+      Settings > Networks > select the network for VLAN {vlan}: set Querier Switch to this switch, with address {address} > Apply
     undo: |
-      Settings > Networks > the network of VLAN {vlan}: Querier Switch none > Apply
-    proof: the same page
+      Settings > Networks > select the network for VLAN {vlan}: set Querier Switch to none > Apply
+    proof: check the setting on the same page
     source: remembered
     verified: false
   unregistered flooded:
     clicks: |
-      Settings > Networks > the network of VLAN {vlan}: Forward Unknown Multicast Traffic Flood > Apply
+      Settings > Networks > select the network for VLAN {vlan}: set Forward Unknown Multicast Traffic to Flood > Apply
     undo: |
-      Settings > Networks > the network of VLAN {vlan}: Forward Unknown Multicast Traffic, the old choice > Apply
-    proof: the same page
+      Settings > Networks > select the network for VLAN {vlan}: restore the previous value of Forward Unknown Multicast Traffic > Apply
+    proof: check the setting on the same page
     source: remembered
     verified: false
   fast leave on:
     clicks: |
-      Settings > Networks > the network of VLAN {vlan}: Fast Leave on > Apply
+      Settings > Networks > select the network for VLAN {vlan}: Fast Leave on > Apply
     undo: |
-      Settings > Networks > the network of VLAN {vlan}: Fast Leave off > Apply
-    proof: the same page
-    watch: only with one host at each port
+      Settings > Networks > select the network for VLAN {vlan}: Fast Leave off > Apply
+    proof: check the setting on the same page
+    watch: use fast leave only if each port has a single host
     source: remembered
     verified: false
   mtu:
@@ -47,6 +48,6 @@ changes:
       Settings > Networks > Global Switch Settings: Jumbo Frames on > Apply
     undo: |
       Settings > Networks > Global Switch Settings: Jumbo Frames off > Apply
-    proof: the same page
+    proof: check the setting on the same page
     source: remembered
     verified: false

@@ -5,8 +5,8 @@ versions: [2, 3]
 
 sources:
   filtering: >-
-    VMware, vSphere 6.0, 6.5 and 8.0 Networking, Multicast Filtering (both modes); the way to the dialog is general
-    knowledge
+    VMware, vSphere 6.0, 6.5 and 8.0 Networking, Multicast Filtering (both modes); the menu path is based on
+    general knowledge
   remembered: >-
     General knowledge of the vSphere Client
 
@@ -16,8 +16,8 @@ changes:
       Networking > the distributed switch > Actions > Settings > Edit Settings > Advanced: Multicast filtering mode IGMP/MLD snooping > OK
     undo: |
       Networking > the distributed switch > Actions > Settings > Edit Settings > Advanced: Multicast filtering mode Basic > OK
-    proof: the same dialog
-    watch: the whole switch has one mode; Basic needs no querier
+    proof: check the setting in the same dialog
+    watch: the filtering mode applies to the whole switch; Basic mode does not need a querier
     source: filtering
     verified: true
   mtu:
@@ -25,7 +25,7 @@ changes:
       Networking > the distributed switch > Actions > Settings > Edit Settings > Advanced: MTU {mtu} > OK
     undo: |
       Networking > the distributed switch > Actions > Settings > Edit Settings > Advanced: MTU 1500 > OK
-    proof: the same dialog
-    watch: the physical ports must take it first
+    proof: check the setting in the same dialog
+    watch: raise the MTU on the physical switch ports first
     source: remembered
     verified: false
