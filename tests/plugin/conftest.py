@@ -42,7 +42,7 @@ def mixed(pytester: pytest.Pytester, fakes: str) -> Callable[..., None]:
     """Write mixed.scenario.yaml; the names of variants tell the fake backend what goes wrong."""
 
     def write(*variants: str) -> None:
-        text = SCENARIO + "".join(f"  {each}: {{}}\n" for each in variants)
+        text = SCENARIO + "".join(f"  {variant_name}: {{}}\n" for variant_name in variants)
         pytester.path.joinpath("mixed.scenario.yaml").write_text(text, encoding="utf-8")
 
     return write

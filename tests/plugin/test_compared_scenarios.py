@@ -37,7 +37,9 @@ def scenario(pytester: pytest.Pytester, fakes: str) -> Scenario:
     def write(name: str, *variants: str, quirk: str = "") -> Path:
         file = pytester.path / f"{name}.scenario.yaml"
         change = f"{{quirk: {quirk}}}" if quirk else "{}"
-        file.write_text(HEAD + "".join(f"  {each}: {change}\n" for each in variants), encoding="utf-8")
+        file.write_text(
+            HEAD + "".join(f"  {variant_name}: {change}\n" for variant_name in variants), encoding="utf-8"
+        )
         return file
 
     return write

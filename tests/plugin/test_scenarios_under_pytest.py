@@ -58,7 +58,10 @@ def scenario(pytester: pytest.Pytester, fakes: str) -> Scenario:
         file = pytester.path / f"{name}.scenario.yaml"
         file.parent.mkdir(parents=True, exist_ok=True)
         roles = {"lost": "fault"}
-        parts = [VARIANT.format(name=each, role=roles.get(each, "fix")) for each in variants]
+        parts = [
+            VARIANT.format(name=variant_name, role=roles.get(variant_name, "fix"))
+            for variant_name in variants
+        ]
         file.write_text(HEAD.format(speed=speed, duration=duration) + "".join(parts), encoding="utf-8")
         return file
 
@@ -353,7 +356,7 @@ def test_junit_carries_what_replays_a_run(pytester: pytest.Pytester, scenario: S
     run(pytester, "--junitxml=out.xml", "--harness-seed", "42")
 
     (case,) = ET.parse(pytester.path / "out.xml").getroot().iter("testcase")
-    found = {each.get("name"): each.get("value") for each in case.iter("property")}
+    found = {prop.get("name"): prop.get("value") for prop in case.iter("property")}
     assert found["backend"] == "fake"
     assert found["seed"] == "42"
     assert found["kernel"] == os.uname().release
@@ -457,8 +460,8 @@ def test_the_first_failed_lab_goes_on_if_that_is_wanted(
     result = pytester.runpytest_subprocess("--harness-backend", "fake", "--harness-hold", *workers)
 
     result.assert_outcomes(passed=1, failed=2)
-    told = {line for line in result.outlines if "note: the lab goes on: mcast shell --lab " in line}
-    assert len(told) == 1
+    notes = {line for line in result.outlines if "note: the lab goes on: mcast shell --lab " in line}
+    assert len(notes) == 1
     logs = [path.read_text("ascii") for path in (pytester.path / ".harness").glob("*/fake.log")]
     (kept,) = [log for log in logs if not log.endswith("torn down\n")]
     os.kill(int(kept), signal.SIGKILL)  # ProcessLookupError if it had not gone on

@@ -43,16 +43,16 @@ class Html:
         self, item: pytest.Item, call: pytest.CallInfo[None]
     ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         """Attach a scenario's result to its test report."""
-        made = yield
+        test_report = yield
         if isinstance(item, ScenarioItem) and item.outcome is not None and call.when == "call":
-            result = result_of(item.outcome, skipped=made.skipped)
+            result = result_of(item.outcome, skipped=test_report.skipped)
             # xdist can send only built-in types, and JSON turns enumerations into strings.
             data = {
                 "result": json.loads(json.dumps(asdict(result))),
                 "folder": str(item.outcome.folder or ""),
             }
-            setattr(made, _ATTRIBUTE, data)
-        return made
+            setattr(test_report, _ATTRIBUTE, data)
+        return test_report
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Collect a scenario's result from its report. If the item was rerun, the last result counts."""

@@ -139,7 +139,7 @@ class ScenarioItem(pytest.Item):
         strict = self.config.getoption("--harness-strict")
         outcome = self.outcome = replace(self._runner.wait(self.nodeid), strict=strict)
         self.user_properties[:] = [  # drop the properties of an earlier attempt if the item is rerun
-            *(one for one in self.user_properties if one[0] not in _PROPERTIES),
+            *(entry for entry in self.user_properties if entry[0] not in _PROPERTIES),
             ("backend", outcome.backend),
             ("seed", outcome.plan.seed),
             ("kernel", outcome.kernel),
@@ -166,8 +166,8 @@ class ScenarioItem(pytest.Item):
         """Yield user properties for the result of a comparison and, if it passed, for its remarks."""
         if outcome.comparison is not None:
             yield "compared", f"{outcome.comparison.right}: {outcome.comparison.agreement.value}"
-            if outcome.comparison.passes and (told := comparison.lines(outcome.comparison)):
-                yield REMARK, f"{told[0]}; {told[-1]}" if len(told) > 1 else told[0]
+            if outcome.comparison.passes and (lines := comparison.lines(outcome.comparison)):
+                yield REMARK, f"{lines[0]}; {lines[-1]}" if len(lines) > 1 else lines[0]
 
     def _raise_if_diverged(self, outcome: Outcome) -> None:
         other = outcome.other

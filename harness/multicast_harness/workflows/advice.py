@@ -40,7 +40,9 @@ class _Remedy:
     def doubts(self) -> tuple[bool, bool]:
         """Whether any change has no command, and whether any command is unverified."""
         steps = [part.steps for part in self.parts]
-        return any(one.without for one in steps), not all(one.is_verified for one in steps)
+        return any(part_steps.without for part_steps in steps), not all(
+            part_steps.is_verified for part_steps in steps
+        )
 
 
 def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
@@ -53,7 +55,9 @@ def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
     remedy = _declared_fix(file, variant) or _searched_fix(file, variant)
     if remedy is None:
         return None
-    steps = [step for part in remedy.parts for one in part.steps.steps for step in (one, *one.others)]
+    steps = [
+        step for part in remedy.parts for primary in part.steps.steps for step in (primary, *primary.others)
+    ]
     advice = Advice(
         devices=tuple(map(_device, remedy.parts)),
         until_then=tuple(until_then(forecast(variant))),
@@ -78,8 +82,8 @@ def _declared_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
     """Return the file's own fix for this variant, preferring one with complete and verified commands."""
     found = [
         remedy
-        for one in file.variants
-        if one.role is VariantRole.FIX and (remedy := _remedy_from(variant, one)) is not None
+        for candidate in file.variants
+        if candidate.role is VariantRole.FIX and (remedy := _remedy_from(variant, candidate)) is not None
     ]
     return min(found, key=lambda remedy: remedy.doubts, default=None)
 
@@ -98,7 +102,7 @@ def _passes(plan: Plan) -> bool:
 
 
 def _searched_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
-    expect = next((one for one in file.variants if one.role is VariantRole.FIX), None)
+    expect = next((candidate for candidate in file.variants if candidate.role is VariantRole.FIX), None)
     if expect is None and variant.role is VariantRole.FAULT:
         return None  # the variant expects the fault itself
     found = search(variant, build(variant), expect=expect, within_s=_SEARCH_TIMEOUT_S)

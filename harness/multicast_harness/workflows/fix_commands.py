@@ -83,7 +83,7 @@ class Lines:
             Precaution.BRIDGES_OFF: bridges_off() if _has_bridges(fix.plan) else None,
             Precaution.FAST_ANSWERS: fast_answers(parts),
         }
-        return {precaution: one for precaution, one in found.items() if one is not None}
+        return {precaution: prepared for precaution, prepared in found.items() if prepared is not None}
 
     def _parts(self, fix: Fix) -> tuple[Part, ...]:
         after = changed(self.variant, fix.moves, self.expect)
@@ -115,7 +115,7 @@ def _precaution_lines(way: Way, prepared: Prepared, plain: Way) -> Iterator[str]
 
 
 def _has_bridges(plan: Plan) -> bool:
-    return any(one.platform is DataPlane.LINUX_BRIDGE and not one.is_bond for one in plan.switches)
+    return any(switch.platform is DataPlane.LINUX_BRIDGE and not switch.is_bond for switch in plan.switches)
 
 
 def _with_version_3_queriers(move: Move) -> Move:

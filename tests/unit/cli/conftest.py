@@ -53,7 +53,7 @@ def scenario(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., P
 
     def write(name: str, *variants: str, speed: int = 100, result: str = "all") -> Path:
         file = Path(f"{name}.scenario.yaml")
-        parts = [VARIANT.format(name=each, result=result) for each in variants]
+        parts = [VARIANT.format(name=variant_name, result=result) for variant_name in variants]
         file.write_text(HEAD.format(speed=speed) + "".join(parts), encoding="utf-8")
         return file
 

@@ -68,10 +68,10 @@ def test_strict_mode_prints_unverified_and_a_strict_replay(mcast):
 
 
 def test_a_failure_outranks_an_unverified_result(mcast):
-    told = mcast("predict", FILE, "--strict")
-    assert told.code is ExitCode.FAILED
-    assert told.out.count(LINE) == 3
-    assert "2 unverified, 1 failed" in told.err
+    result = mcast("predict", FILE, "--strict")
+    assert result.code is ExitCode.FAILED
+    assert result.out.count(LINE) == 3
+    assert "2 unverified, 1 failed" in result.err
 
 
 def test_passes_do_not_repeat_the_same_list(mcast):
@@ -81,9 +81,9 @@ def test_passes_do_not_repeat_the_same_list(mcast):
 
 
 def test_quiet_mode_summarises_on_stderr(mcast):
-    told = mcast("predict", HEALTHY, "-q")
-    assert told.out == ""
-    assert LINE in told.err
+    result = mcast("predict", HEALTHY, "-q")
+    assert result.out == ""
+    assert LINE in result.err
 
 
 @pytest.mark.parametrize(
@@ -112,9 +112,9 @@ def test_a_stored_run_keeps_its_assumptions_after_the_file_is_gone(mcast):
 
 
 def test_fix_lists_them_directly_below_its_conclusion(mcast):
-    told = mcast("fix", "--no-lab", BROKEN)
-    assert "found a fix" in told.out.splitlines()[0]
-    assert told.out.splitlines()[2].strip() == LINE
+    result = mcast("fix", "--no-lab", BROKEN)
+    assert "found a fix" in result.out.splitlines()[0]
+    assert result.out.splitlines()[2].strip() == LINE
     data = json.loads(mcast("fix", "--no-lab", BROKEN, "--json").out)
     assert (data["status"], data["assumptions"], data["lab"]) == ("fix-found", [ACL], None)
     assert data["fixes"][0][0]["changes"] == {"network.switches.sw1.querier": "on"}

@@ -23,11 +23,11 @@ def test_check_says_ok_and_warns_of_doubts(mcast: Mcast, scenario: Scenario) -> 
     file = scenario("a", "good", "lost")
     file.write_text(file.read_text("utf-8").replace("class-a", "brocade-icx"), "utf-8")
 
-    told = mcast("check", str(file))
+    result = mcast("check", str(file))
 
-    assert told.code is ExitCode.PASSED
-    assert told.out == "a.scenario.yaml: ok (good, lost)\n"
-    assert "profile brocade-icx has unverified values" in told.err
+    assert result.code is ExitCode.PASSED
+    assert result.out == "a.scenario.yaml: ok (good, lost)\n"
+    assert "profile brocade-icx has unverified values" in result.err
 
 
 def test_check_tells_every_mistake_of_every_file(mcast: Mcast, scenario: Scenario) -> None:
@@ -38,11 +38,11 @@ def test_check_tells_every_mistake_of_every_file(mcast: Mcast, scenario: Scenari
     )
     scenario("fast", "good", speed=1000)
 
-    told = mcast("check", "--backend", "fake", ".")
+    result = mcast("check", "--backend", "fake", ".")
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert "good.scenario.yaml: ok" in told.out
-    places = [line.split(": ")[0] for line in told.err.splitlines() if "warning" not in line]
+    assert result.code is ExitCode.BAD_INPUT
+    assert "good.scenario.yaml: ok" in result.out
+    places = [line.split(": ")[0] for line in result.err.splitlines() if "warning" not in line]
     assert places == ["bad.scenario.yaml:9:23", "bad.scenario.yaml:16:18", "fast.scenario.yaml:3:8"]
 
 
@@ -54,10 +54,10 @@ def test_check_warns_once_of_what_was_read_otherwise(mcast: Mcast, scenario: Sce
         file.read_text("utf-8").replace("{on: sw1", walled).replace("{count: 3, on: sw1", walled), "utf-8"
     )
 
-    told = mcast("check", "--backend", "fake", str(file))
+    result = mcast("check", "--backend", "fake", str(file))
 
-    assert told.code is ExitCode.PASSED, told.err
-    warnings = [line for line in told.err.splitlines() if "typographic" in line]
+    assert result.code is ExitCode.PASSED, result.err
+    warnings = [line for line in result.err.splitlines() if "typographic" in line]
     assert warnings == [
         f'a.scenario.yaml:9:39: warning: "{dash}j" has a typographic dash (U+2013); it is taken as "-j"'
     ]
@@ -68,19 +68,19 @@ def test_check_of_nothing_exits_5(mcast: Mcast, tmp_path: Path) -> None:
 
 
 def test_plan_describes_each_variant(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast("plan", str(scenario("a", "good", "lost")))
+    result = mcast("plan", str(scenario("a", "good", "lost")))
 
-    assert told.code is ExitCode.PASSED
-    assert "a::good" in told.out
-    assert "a::lost" in told.out
-    assert "239.192.0.1" in told.out
+    assert result.code is ExitCode.PASSED
+    assert "a::good" in result.out
+    assert "a::lost" in result.out
+    assert "239.192.0.1" in result.out
 
 
 def test_plan_as_json_is_one_document(mcast: Mcast, scenario: Scenario) -> None:
     file = scenario("a", "good", "lost")
 
     assert json.loads(mcast("plan", "--json", f"{file}::good").out)["variant"] == "good"
-    assert [each["variant"] for each in json.loads(mcast("plan", "--json", str(file)).out)] == [
+    assert [plan["variant"] for plan in json.loads(mcast("plan", "--json", str(file)).out)] == [
         "good",
         "lost",
     ]
@@ -109,9 +109,9 @@ def test_judge_by_another_variants_expectations(mcast: Mcast, scenario: Scenario
     mcast("run", "--backend", "fake", f"{file}::good")
 
     assert mcast("judge", ".harness/a-good-fake-1").code is ExitCode.PASSED
-    told = mcast("judge", ".harness/a-good-fake-1", "--as", "nobody", "--json")
-    assert told.code is ExitCode.FAILED
-    assert json.loads(told.out)["variant"] == "nobody"
+    result = mcast("judge", ".harness/a-good-fake-1", "--as", "nobody", "--json")
+    assert result.code is ExitCode.FAILED
+    assert json.loads(result.out)["variant"] == "nobody"
     assert mcast("judge", ".harness/a-good-fake-1", "--as", "god").code is ExitCode.BAD_INPUT
 
 
@@ -128,25 +128,25 @@ def test_judge_of_a_killed_run_says_so(mcast: Mcast, scenario: Scenario) -> None
     lines = records.read_text("utf-8").splitlines(keepends=True)
     records.write_text("".join(lines[: len(lines) // 2]), "utf-8")
 
-    told = mcast("judge", ".harness/a-good-fake-1")
+    result = mcast("judge", ".harness/a-good-fake-1")
 
-    assert told.code is ExitCode.FAILED
-    assert "INCONCLUSIVE" in told.out
-    assert "the run was killed" in told.out
+    assert result.code is ExitCode.FAILED
+    assert "INCONCLUSIVE" in result.out
+    assert "the run was killed" in result.out
 
 
 def test_judge_of_another_folder_exits_4(mcast: Mcast, tmp_path: Path) -> None:
-    told = mcast("judge", str(tmp_path))
+    result = mcast("judge", str(tmp_path))
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert "has no plan.json" in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert "has no plan.json" in result.err
 
 
 def test_every_command_has_help_with_examples(mcast: Mcast) -> None:
     for name in ("run", "check", "plan", "judge", "doctor"):
-        told = mcast(name, "--help")
-        assert told.code is ExitCode.PASSED
-        assert f"mcast {name}" in told.out.partition("Examples:")[2]
+        result = mcast(name, "--help")
+        assert result.code is ExitCode.PASSED
+        assert f"mcast {name}" in result.out.partition("Examples:")[2]
     assert mcast("--version").out == f"mcast, version {multicast_harness.__version__}\n"
 
 
@@ -183,11 +183,13 @@ def test_an_unknown_command_exits_4(mcast: Mcast) -> None:
 def test_doctor_finds_what_it_tried(mcast: Mcast) -> None:
     plain, as_json = mcast("doctor"), mcast("doctor", "--json")
 
-    found = {each["name"]: each for each in json.loads(as_json.out)}
+    found = {finding["name"]: finding for finding in json.loads(as_json.out)}
     assert plain.code is as_json.code
     assert found["Python"]["ok"]
-    assert (plain.code is ExitCode.PASSED) == all(each["ok"] for each in found.values() if each["needed"])
-    assert all(each["cure"] and each["cost"] for each in found.values() if not each["ok"])
+    assert (plain.code is ExitCode.PASSED) == all(
+        finding["ok"] for finding in found.values() if finding["needed"]
+    )
+    assert all(finding["cure"] and finding["cost"] for finding in found.values() if not finding["ok"])
 
 
 def test_help_imports_nothing_heavy() -> None:

@@ -23,12 +23,12 @@ def test_a_shipped_scenario_is_found_from_any_folder(
 ) -> None:
     monkeypatch.chdir(tmp_path)
 
-    told = mcast("predict", f"{SHIPPED}::as-shipped")
+    result = mcast("predict", f"{SHIPPED}::as-shipped")
 
-    assert told.code is ExitCode.PASSED
+    assert result.code is ExitCode.PASSED
     assert (
         f"{SHIPPED} does not exist in the current folder; using the bundled copy: {ROOT / SHIPPED}\n"
-        in told.err
+        in result.err
     )
 
 
@@ -37,9 +37,9 @@ def test_a_file_that_is_here_goes_first(mcast: Mcast, scenario: Scenario, tmp_pa
     here.parent.mkdir(parents=True)
     scenario("mine", "good").rename(here)
 
-    told = mcast("check", SHIPPED)
+    result = mcast("check", SHIPPED)
 
-    assert (told.code, told.out, told.err) == (ExitCode.PASSED, f"{SHIPPED}: ok (good)\n", "")
+    assert (result.code, result.out, result.err) == (ExitCode.PASSED, f"{SHIPPED}: ok (good)\n", "")
 
 
 @pytest.mark.parametrize("path", ["scenarios/nothing.scenario.yaml", "querier-missing", "schema"])
@@ -47,9 +47,9 @@ def test_what_is_nowhere_is_said_to_be(
     mcast: Mcast, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, path: str
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    told = mcast("check", path)
-    assert told.code is ExitCode.BAD_INPUT
-    assert f"{path}: no such file or folder" in told.err
+    result = mcast("check", path)
+    assert result.code is ExitCode.BAD_INPUT
+    assert f"{path}: no such file or folder" in result.err
 
 
 def test_what_mcast_read_offers_to_run_exists() -> None:
@@ -73,18 +73,18 @@ def test_other_tools_files_are_left_out_of_a_folder_and_named(
     Path("theirs.scenario.yaml").write_text("name: log in\nsteps: []\n", encoding="utf-8")
 
     for command in (("check",), ("predict",), ("run", "--backend", "fake")):
-        told = mcast(*command, ".")
-        assert told.code is ExitCode.PASSED
-        assert "skipped, because they are not scenarios of this harness: theirs.scenario.yaml\n" in told.err
+        result = mcast(*command, ".")
+        assert result.code is ExitCode.PASSED
+        assert "skipped, because they are not scenarios of this harness: theirs.scenario.yaml\n" in result.err
 
-    told = mcast("check", "theirs.scenario.yaml")
-    assert told.code is ExitCode.BAD_INPUT
-    assert 'theirs.scenario.yaml:2:1: unknown key "steps"' in told.err
+    result = mcast("check", "theirs.scenario.yaml")
+    assert result.code is ExitCode.BAD_INPUT
+    assert 'theirs.scenario.yaml:2:1: unknown key "steps"' in result.err
 
 
 @pytest.mark.parametrize("kind", ["scenario", "topology", "profile"])
 def test_the_line_for_editors_names_a_schema(mcast: Mcast, kind: str) -> None:
-    told = mcast("schema", kind)
-    start, _, path = told.out.rstrip("\n").partition("=")
+    result = mcast("schema", kind)
+    start, _, path = result.out.rstrip("\n").partition("=")
     assert start == "# yaml-language-server: $schema"
     assert json.loads(mcast("schema", kind, "--json").out) == json.loads(Path(path).read_text("utf-8"))

@@ -53,8 +53,8 @@ def test_a_full_disk_is_named(command: str) -> None:
 def test_without_a_stream_the_exit_code_tells(closed: str) -> None:
     for command in COMMANDS[:4]:
         done = run(command, closed)
-        said = [line for line in done.stderr.splitlines() if not PROGRESS.match(line)]
-        assert (done.returncode, said) == (ExitCode.PASSED, []), command
+        messages = [line for line in done.stderr.splitlines() if not PROGRESS.match(line)]
+        assert (done.returncode, messages) == (ExitCode.PASSED, []), command
 
 
 def test_a_reader_that_has_seen_enough_is_no_failed_expectation() -> None:

@@ -54,7 +54,7 @@ change.
 Examples:
   mcast fix customer.scenario.yaml
   mcast import sw1.cfg sw2.cfg corosync.conf -o customer.scenario.yaml && mcast fix customer.scenario.yaml
-  mcast fix scenarios/two-switches/cisco-catalyst.scenario.yaml::as-shipped --as querier-on
+  mcast fix scenarios/two-switches/cisco-catalyst.scenario.yaml::as-shipped --as one-querier
   mcast fix customer.scenario.yaml --backend virtual      verify on a host that does not allow namespaces
 
 The exit code is 0 if a fix was found or none is needed, and 1 if no set of these changes fixes the network.
@@ -188,8 +188,8 @@ def _search(lines: Lines, within_s: float) -> Found:
         nonlocal is_reported
         if line is not None and not is_reported and time.monotonic() - began_s > _SLOW_SEARCH_S:
             line.clear()
-            what = " and ".join(move.text for move in fix.moves)
-            click.echo(f"found a fix: {what}; evaluating the remaining candidates", err=True)
+            description = " and ".join(move.text for move in fix.moves)
+            click.echo(f"found a fix: {description}; evaluating the remaining candidates", err=True)
         is_reported = True
 
     found = search(

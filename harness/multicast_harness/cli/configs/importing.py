@@ -53,7 +53,7 @@ _BYTE_ORDER_MARKS = {
     codecs.BOM_UTF16_LE: "utf-16-le",
     codecs.BOM_UTF16_BE: "utf-16-be",
 }
-_PLATFORMS = [one.name for one in PLATFORMS]
+_PLATFORMS = [platform.name for platform in PLATFORMS]
 _LINE_STATUSES = {fate.name.lower().replace("_", "-"): fate for fate in Fate}
 
 _EXAMPLES = """Create a scenario from switch and cluster configurations.
@@ -175,7 +175,7 @@ def _draft(found: Given, vlan: int | None, before: str = "") -> Draft:
     )
     chosen = _node_vlans(before)
     expected = {drafted.vlan, *(node.vlan for node in drafted.nodes), *(link.vlan for link in drafted.links)}
-    if vlan is None and drafted.why_vlan.startswith("a guess") and len(chosen) == 1 and not chosen & expected:
+    if vlan is None and drafted.is_vlan_guessed and len(chosen) == 1 and not chosen & expected:
         return _draft(found, chosen.pop(), before)  # the user has corrected the guess
     unread = (
         Assumption(

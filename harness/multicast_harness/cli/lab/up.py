@@ -84,7 +84,7 @@ def command(
 
 def _only(found: tuple[LoadedVariant, ...]) -> LoadedVariant:
     if len(found) != 1:
-        known = listed(f"{one.file}::{one.name}" for one in found)
+        known = listed(f"{variant.file}::{variant.name}" for variant in found)
         raise click.UsageError(f"a lab can run only one variant; specify one of: {known}")
     return found[0]
 

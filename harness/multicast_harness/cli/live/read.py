@@ -295,9 +295,9 @@ def _cause_lines(number: int, cause: Cause) -> Iterator[str]:
     kind = cause.kind
     sure = certainty(cause) if kind.fault else "note"
     yield from _wrapped(f"{number}. ", f"{kind.title} ({sure}, score {cause.score})")
-    for label, every in (("for", cause.supports), ("against", cause.against)):
-        for one in every:
-            yield from _labelled(label, f"{one.text} [{_where(one)}]")
+    for label, entries in (("for", cause.supports), ("against", cause.against)):
+        for evidence in entries:
+            yield from _labelled(label, f"{evidence.text} [{_where(evidence)}]")
     at = f"  ({kind.at})" if kind.at else ""
     yield from _labelled("confirm", f"{kind.command}{at}")
     yield from _labelled("", kind.tells)

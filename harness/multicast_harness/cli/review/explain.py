@@ -94,10 +94,10 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     _check_host(plan, receiver, "--to")
     if sender == receiver:
         raise click.UsageError(f"--from and --to are both {sender}; specify two different hosts")
-    asked = _stream(plan, sender, group, stream, Cast.UNICAST if unicast else Cast.MULTICAST)
+    selected_stream = _stream(plan, sender, group, stream, Cast.UNICAST if unicast else Cast.MULTICAST)
     at_s = _parse_time(plan, at)
     seen = _load_run(plan, folder) if folder is not None else _run_plan(plan, backend)
-    found = explain(History(seen.records, seen.plan), asked, sender, receiver, at_s)
+    found = explain(History(seen.records, seen.plan), selected_stream, sender, receiver, at_s)
     if wants_json:
         head = {"name": plan.name, "file": str(plan.file), "variant": plan.variant}
         data = {**head, "backend": seen.backend, "seed": plan.seed, **explanation_data(found)}

@@ -108,9 +108,9 @@ def _for_customer(found: tuple[Run, ...], mask: Mask | None) -> str:
 
 def _loaded(runs: tuple[Path, ...], mask: Mask | None) -> Iterator[Run]:
     """Yield the runs. An unreadable folder is reported on stderr and skipped."""
-    there = tuple(dict.fromkeys(folder for run in runs for folder in folders(run)))
-    line = ProgressLine(sys.stderr, len(there))
-    for number, folder in enumerate(there):
+    run_folders = tuple(dict.fromkeys(folder for run in runs for folder in folders(run)))
+    line = ProgressLine(sys.stderr, len(run_folders))
+    for number, folder in enumerate(run_folders):
         line.reach(number, folder.name)
         try:
             found = load(folder)
@@ -120,6 +120,6 @@ def _loaded(runs: tuple[Path, ...], mask: Mask | None) -> Iterator[Run]:
             continue
         if mask is not None:
             mask.learn(found.outcome.plan)
-        kept = found if len(there) <= _MAX_IN_MEMORY else None
+        kept = found if len(run_folders) <= _MAX_IN_MEMORY else None
         yield Run(result=result_of(found.outcome), folder=folder, finished=kept)
     line.clear()

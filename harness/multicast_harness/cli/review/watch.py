@@ -85,15 +85,15 @@ def command(
     return _watch_lab(RunRequest(plan=plan, backend=backend, parent=folder), plain=plain)
 
 
-def _one_plan(what: str, overrides: Overrides) -> Plan:
+def _one_plan(argument: str, overrides: Overrides) -> Plan:
     """Return the plan of the selected variant, which defaults to the first."""
-    chosen = variants((what,), ())
+    chosen = variants((argument,), ())
     if not chosen:
-        raise click.UsageError(f"{what} contains no scenarios to watch")
-    if len({one.file for one in chosen}) > 1:
-        raise click.UsageError(f"{what} contains several scenarios; select one with FILE::VARIANT")
+        raise click.UsageError(f"{argument} contains no scenarios to watch")
+    if len({variant.file for variant in chosen}) > 1:
+        raise click.UsageError(f"{argument} contains several scenarios; select one with FILE::VARIANT")
     if len(chosen) > 1:
-        others = ", ".join(one.name for one in chosen[1:])
+        others = ", ".join(variant.name for variant in chosen[1:])
         click.echo(f"watching {chosen[0].name}; other variants: {others}", err=True)
     found = plans(chosen[:1], overrides)
     warn(found)

@@ -98,7 +98,7 @@ def command(
         )
     with predicting.campaign() as campaign:
         found, code = _predict_all(questions, ProgressLine(sys.stderr, size), campaign)
-    if not all(one.is_refused for one in found):
+    if not all(answered.is_refused for answered in found):
         _print(found, form, all_assumptions=all_assumptions)
     return _report_rejections(found, code)
 
@@ -124,7 +124,10 @@ def _predict_all(
             break
     line.clear()
     if code is ExitCode.INTERRUPTED:
-        click.echo(f"interrupted after {done} of {sum(one.size for one in questions)} combinations", err=True)
+        click.echo(
+            f"interrupted after {done} of {sum(question.size for question in questions)} combinations",
+            err=True,
+        )
     return found, code
 
 
@@ -141,9 +144,9 @@ def _print(found: list[table.Answered], form: str, *, all_assumptions: bool) -> 
         case _:
             colour = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
             shown = [
-                table.text(one, colour=colour, all_assumptions=all_assumptions)
-                for one in found
-                if not one.is_refused
+                table.text(answered, colour=colour, all_assumptions=all_assumptions)
+                for answered in found
+                if not answered.is_refused
             ]
             click.echo("\n\n".join(shown))
 
@@ -157,11 +160,11 @@ def _report_rejections(found: list[table.Answered], code: ExitCode) -> ExitCode:
                 reasons.setdefault(row.refusal, _shown(answered.question, row.setting))
     if not reasons:
         return code
-    told = [
+    messages = [
         reason if reason.startswith(OPTION) else f"{setting}: {reason}" for reason, setting in reasons.items()
     ]
-    more = [f"and {len(told) - _MAX_REJECTIONS} more"] if len(told) > _MAX_REJECTIONS else []
-    click.echo("\n".join(("refused:", *told[:_MAX_REJECTIONS], *more)), err=True)
+    more = [f"and {len(messages) - _MAX_REJECTIONS} more"] if len(messages) > _MAX_REJECTIONS else []
+    click.echo("\n".join(("refused:", *messages[:_MAX_REJECTIONS], *more)), err=True)
     return ExitCode.BAD_INPUT if code is ExitCode.PASSED else code
 
 

@@ -94,12 +94,14 @@ def command(name: str | None, wants_json: bool, wants_yaml: bool) -> ExitCode:
         click.echo(file.read_text(encoding="utf-8"), nl=False)
         return ExitCode.PASSED
     if name is None:
-        found = [profiles.load(each) for each in profiles.names()]
-        told = json.dumps([_as_json(each) for each in found], indent=2) if wants_json else _table(found)
+        found = [profiles.load(profile_name) for profile_name in profiles.names()]
+        output = (
+            json.dumps([_as_json(profile) for profile in found], indent=2) if wants_json else _table(found)
+        )
     else:
         profile = named(name)
-        told = json.dumps(_as_json(profile), indent=2) if wants_json else "\n".join(_described(profile))
-    click.echo(told)
+        output = json.dumps(_as_json(profile), indent=2) if wants_json else "\n".join(_described(profile))
+    click.echo(output)
     return ExitCode.PASSED
 
 

@@ -47,4 +47,4 @@ def ways_in(lab: str, nodes: tuple[str, ...]) -> str:
         (f"mcast down {which}".rstrip(), "stop the lab"),
     )
     width = max(len(command) for command, _ in ways)
-    return "\n".join(f"  {command:{width}}  {what}" for command, what in ways)
+    return "\n".join(f"  {command:{width}}  {description}" for command, description in ways)

@@ -125,7 +125,9 @@ class Results:
             click.echo(json.dumps(documents[0] if len(documents) == 1 else documents, indent=2))
         elif len(self._outcomes) > 1:
             took_s = time.monotonic() - self._began_s
-            click.echo(f"{counted(one.exit_code for one in self._outcomes)} in {taken(took_s)}", err=True)
+            click.echo(
+                f"{counted(outcome.exit_code for outcome in self._outcomes)} in {taken(took_s)}", err=True
+            )
         if self.quiet and not self._wants_json:
             self._print_hidden_assumptions()
         return gravest(outcome.exit_code for outcome in self._outcomes)

@@ -96,8 +96,8 @@ def plans(chosen: tuple[LoadedVariant, ...], overrides: Overrides) -> tuple[Plan
 
 def warn(found: Iterable[Plan]) -> None:
     """Print the plans' warnings on stderr, deduplicated and in file order."""
-    for one in sorted({warning for plan in found for warning in plan.warnings}):
-        click.echo(f"{one.file}:{one.line}:{one.column}: warning: {one.message}", err=True)
+    for problem in sorted({warning for plan in found for warning in plan.warnings}):
+        click.echo(f"{problem.file}:{problem.line}:{problem.column}: warning: {problem.message}", err=True)
 
 
 def capture(text: str) -> tuple[str, str]:
@@ -119,12 +119,16 @@ def captures_of(plan: Plan, captures: tuple[tuple[str, str], ...]) -> tuple[tupl
     found: dict[tuple[str, str], None] = {}
     for name, port in captures:
         own = [
-            (switch.name, here)
-            for switch, here in ports
-            if here == port and name in {switch.name, switch.chassis}
+            (switch.name, port_name)
+            for switch, port_name in ports
+            if port_name == port and name in {switch.name, switch.chassis}
         ]
         if not own:
-            known = (f"{owner}:{here}" for switch, here in ports for owner in (switch.name, switch.chassis))
+            known = (
+                f"{owner}:{port_name}"
+                for switch, port_name in ports
+                for owner in (switch.name, switch.chassis)
+            )
             guess = closest(f"{name}:{port}", dict.fromkeys(known))
             raise click.BadParameter(f"{plan.name} has no port {name}:{port}{guess}", param_hint="--pcap")
         found.update(dict.fromkeys(own))

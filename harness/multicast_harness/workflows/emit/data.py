@@ -48,5 +48,7 @@ def of_profile(profile: str, *, vlans: bool = False) -> Platform | None:
     if is_file(profile):
         return None
     name = FORMER[profile][0] if renamed(profile) else profile
-    found = [one for one in map(platform, names()) if name in one.profiles]
-    return next((one for one in found if one.of_vlans == vlans), found[0] if found else None)
+    found = [candidate for candidate in map(platform, names()) if name in candidate.profiles]
+    return next(
+        (candidate for candidate in found if candidate.of_vlans == vlans), found[0] if found else None
+    )

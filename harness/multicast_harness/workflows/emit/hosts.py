@@ -115,6 +115,6 @@ def _of_cluster(old: object, new: object) -> Iterator[Step]:
         yield _step(data.COROSYNC, Kind.ONE_CONFIGURATION, {}, "identical configuration on all nodes")
 
 
-def _step(platform: str, kind: Kind, values: dict[str, str], what: str) -> Step:
+def _step(platform: str, kind: Kind, values: dict[str, str], description: str) -> Step:
     found = data.platform(platform)
-    return made_of(found, data.required_ways(platform, kind), Filling(values=values), kind, what)
+    return made_of(found, data.required_ways(platform, kind), Filling(values=values), kind, description)

@@ -69,7 +69,7 @@ def switch_names(network: Network) -> tuple[str, ...]:
     """Return the names of all switch and bridge entries, including the numbered devices of each entry."""
     found = [(name, switch) for section in _SECTIONS for name, switch in getattr(network, section).items()]
     return tuple(
-        dict.fromkeys(one for name, switch in found for one in (name, *numbered(name, switch.count)))
+        dict.fromkeys(device for name, switch in found for device in (name, *numbered(name, switch.count)))
     )
 
 
@@ -111,11 +111,11 @@ def _emitted(network: Network, name: str, switch: Switch, other: Platform | None
     shipped = (
         {}
         if own is None
-        else {one: value for one, value in wanted.items() if _is_default(switch, one, value)}
+        else {setting: value for setting, value in wanted.items() if _is_default(switch, setting, value)}
     )
-    rest = {one: value for one, value in wanted.items() if one not in shipped}
+    rest = {setting: value for setting, value in wanted.items() if setting not in shipped}
     part = _part(name, switch, other or own, {}, rest, _subnet(network))
-    return replace(part, shipped=tuple(words(one, value) for one, value in shipped.items()))
+    return replace(part, shipped=tuple(words(setting, value) for setting, value in shipped.items()))
 
 
 def _part(
@@ -150,7 +150,7 @@ def _platform_of(switch: Switch) -> Platform | None:
 
 def numbered(name: str, count: int | None) -> tuple[str, ...]:
     """Return the device names of an entry. For example, sw with count 3 gives sw1, sw2 and sw3."""
-    return (name,) if count is None else tuple(f"{name}{one}" for one in range(1, count + 1))
+    return (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
 
 
 def _subnet(network: Network) -> IPv4Network | None:
@@ -213,7 +213,7 @@ def _keep_addresses(before: Settings, after: Settings, old: Switch) -> None:
 
 def _complete_mtus(before: Settings, after: Settings, old: Network, new: Network) -> None:
     """Fill in the inherited MTU for each port that has its own MTU on only one side of the change."""
-    ports = [one for one in {**before, **after} if one.key == "mtu" and one.port]
+    ports = [setting for setting in {**before, **after} if setting.key == "mtu" and setting.port]
     for settings, network in ((before, old), (after, new)):
         for port in ports:
             settings.setdefault(port, settings.get(Setting(key="mtu"), network.mtu))

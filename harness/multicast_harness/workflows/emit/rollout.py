@@ -33,27 +33,29 @@ _OUTAGE_WARNING = (
 def _bridges(plan: Plan) -> tuple[str, ...]:
     """Return the Linux bridges that snoop."""
     found = (
-        one.chassis
-        for one in plan.switches
-        if one.platform is DataPlane.LINUX_BRIDGE and not one.is_bond and one.behaviour[Dialect.IGMP].snooping
+        switch.chassis
+        for switch in plan.switches
+        if switch.platform is DataPlane.LINUX_BRIDGE
+        and not switch.is_bond
+        and switch.behaviour[Dialect.IGMP].snooping
     )
     return tuple(dict.fromkeys(found))
 
 
 def _new_queriers(before: Plan | None, after: Plan) -> frozenset[str]:
     """Return the switches with a newly enabled querier that uses a version older than IGMPv3."""
-    old = {one.name for one in _querier_switches(before)} if before is not None else set()
+    old = {switch.name for switch in _querier_switches(before)} if before is not None else set()
     return frozenset(
-        one.chassis
-        for one in _querier_switches(after)
-        if one.querier_ready[Dialect.IGMP].version < WITH_SOURCES and one.name not in old
+        switch.chassis
+        for switch in _querier_switches(after)
+        if switch.querier_ready[Dialect.IGMP].version < WITH_SOURCES and switch.name not in old
     )
 
 
 def _querier_switches(plan: Plan) -> Iterator[PlanSwitch]:
-    for one in plan.switches:
-        if not one.is_bond and one.behaviour[Dialect.IGMP].querier is not None:
-            yield one
+    for switch in plan.switches:
+        if not switch.is_bond and switch.behaviour[Dialect.IGMP].querier is not None:
+            yield switch
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -108,9 +110,9 @@ def _of_queriers(parts: Iterable[Part], kind: Kind, setting: Setting, value: flo
     if not found:
         return None
     return Prepared(
-        lines=tuple(line for one in found for line in one.lines),
-        undo=tuple(line for one in found for line in one.undo),
-        verified=all(one.verified for one in found),
+        lines=tuple(line for prepared in found for line in prepared.lines),
+        undo=tuple(line for prepared in found for line in prepared.undo),
+        verified=all(prepared.verified for prepared in found),
     )
 
 
@@ -121,8 +123,8 @@ def caution(
 
     ``version_3_heals`` is true if the fix also works with IGMPv3 queriers.
     """
-    asking = _new_queriers(before, after)
-    parts = tuple(part for part in parts if not asking.isdisjoint(part.devices))
+    queriers = _new_queriers(before, after)
+    parts = tuple(part for part in parts if not queriers.isdisjoint(part.devices))
     if not any(part.steps.steps or part.steps.without for part in parts):
         return
     first, more = _bridges(after)[:_MAX_NAMED], len(_bridges(after)) - _MAX_NAMED
@@ -141,8 +143,10 @@ def caution(
     ]
     if version_3_heals and (newer := version_3(parts)) is not None:
         choices.insert(0, ("configure the querier to use IGMPv3", newer))
-    for number, (what, prepared) in enumerate(sorted(choices, key=lambda one: not one[1].verified)):
-        yield f"     {'or ' if number else ''}{what}{'' if prepared.verified else ' (unverified)'}:"
+    for number, (description, prepared) in enumerate(
+        sorted(choices, key=lambda choice: not choice[1].verified)
+    ):
+        yield f"     {'or ' if number else ''}{description}{'' if prepared.verified else ' (unverified)'}:"
         yield from (f"       {line}" for line in prepared.lines)
     yield from (f"     {line}" for line in _OUTAGE_WARNING)
     yield ""

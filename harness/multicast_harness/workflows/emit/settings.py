@@ -69,7 +69,7 @@ def _of_domain(layers: tuple[SwitchSettings, ...], vlan: int | None, *, is_one: 
         found = {setting: value for setting, value in found.items() if setting.key not in keys} | own
     if found.get(Setting(key="querier", vlan=vlan)) is not True:
         return {setting: value for setting, value in found.items() if not setting.key.startswith("querier.")}
-    addresses = [str(one) for layer in layers if (one := getattr(layer, "address", None)) is not None]
+    addresses = [str(address) for layer in layers if (address := getattr(layer, "address", None)) is not None]
     if is_one and addresses:
         found.setdefault(Setting(key="querier.address", vlan=vlan), addresses[-1])
     return found

@@ -156,15 +156,15 @@ def steps_between(
         if not made:
             without.append(_no_command_reason(platform, change))
         for step in made:
-            opposite = next((one for one in steps if _undoes(step, one)), None)
+            opposite = next((earlier for earlier in steps if _undoes(step, earlier)), None)
             if opposite is not None:
                 without.append(
                     f"{step.what}: not possible, because this setting applies to all VLANs on this platform "
                     f"and conflicts with {opposite.what}"
                 )
-            elif all(step.lines != one.lines for one in steps):
+            elif all(step.lines != earlier.lines for earlier in steps):
                 steps.append(step)
-    steps = [step for step in steps if not any(_is_part(step, one) for one in steps)]
+    steps = [step for step in steps if not any(_is_part(step, other) for other in steps)]
     steps.sort(key=lambda step: _stage(step.kind, platform))
     return Steps(steps=tuple(steps), without=tuple(dict.fromkeys(without)))
 
@@ -222,8 +222,10 @@ def _steps_for(platform: Platform, change: _Change, within: Settings, about: _Sw
         kind = _EVERYWHERE[kind]
     elif is_whole and about.vlans:
         settings = [Setting(key="snooping", vlan=vlan) for vlan in about.vlans]
-        changes = [_Change(setting=one, old=change.old, new=change.new) for one in settings]
-        return tuple(step for one in changes for step in _steps_for(platform, one, within, about))
+        changes = [_Change(setting=vlan_setting, old=change.old, new=change.new) for vlan_setting in settings]
+        return tuple(
+            step for vlan_change in changes for step in _steps_for(platform, vlan_change, within, about)
+        )
     more = _missing_vlans(change, about.vlans)
     if more and (adding := platform.ways(Kind.MORE_VLANS)):
         return (made_of(platform, adding, filling(setting, more), Kind.MORE_VLANS, words(setting, more)),)
@@ -346,10 +348,10 @@ def _port_name(port: str) -> str:
 
 
 def _no_command_reason(platform: Platform, change: _Change) -> str:
-    what = words(change.setting, change.new)
+    description = words(change.setting, change.new)
     if change.setting.key.startswith("querier") and platform.no_querier:
-        return f"{what}: {platform.no_querier}"
+        return f"{description}: {platform.no_querier}"
     if _is_unknown_version(platform, change):
         known = " or ".join(f"IGMPv{version}" for version in platform.versions)
-        return f"{what}: this platform's querier supports only {known}"
-    return f"no command is known for {what}"
+        return f"{description}: this platform's querier supports only {known}"
+    return f"no command is known for {description}"

@@ -41,12 +41,12 @@ def _last_query_s(plan: Plan, records: Iterable[Record]) -> float | None:
     stops = [action.at_s for action in plan.actions if action.kind is ActionKind.STOP_QUERIER]
     if not stops:
         return None
-    heard = (
+    query_times = (
         record.at_s
         for record in records
         if isinstance(record, Igmp) and record.what == "query" and record.at_s <= stops[0]
     )
-    return max(heard, default=stops[0])
+    return max(query_times, default=stops[0])
 
 
 def _delivery(history: History, plan: Plan, last_query_s: float | None) -> str:
@@ -61,27 +61,27 @@ def _delivery(history: History, plan: Plan, last_query_s: float | None) -> str:
                 row = history.flow(stream.number, sender).heard.get(receiver)
                 pairs = same if switch_of[sender] == switch_of[receiver] else across
                 pairs.append(tuple(_intervals(stream, row)))
-    told = [_pairs_in_words(same, last_query_s)]
+    phrases = [_pairs_in_words(same, last_query_s)]
     if across:
         beyond = _pairs_in_words(across, last_query_s)
-        told = told if beyond == told[0] else [f"same switch {told[0]}", f"across {beyond}"]
-    return "; ".join((*told, *_flooding(history, plan, stream)))
+        phrases = phrases if beyond == phrases[0] else [f"same switch {phrases[0]}", f"across {beyond}"]
+    return "; ".join((*phrases, *_flooding(history, plan, stream)))
 
 
 def _intervals(stream: PlanStream, row: bytearray | None) -> Iterator[Interval]:
     """Convert a pair's per-datagram reception to intervals of reception and loss."""
     count = stream.sequence_at(stream.stop_s)
     short = SAME_S / stream.period_s
-    heard = [row is not None and row[number] > 0 for number in range(count)]
+    received = [row is not None and row[number] > 0 for number in range(count)]
     began, number = 0, 0
     while number < count:
-        lasts = next((n for n in range(number, count) if heard[n] != heard[began]), count)
-        back = next((n for n in range(lasts, count) if heard[n] == heard[began]), count)
+        lasts = next((n for n in range(number, count) if received[n] != received[began]), count)
+        back = next((n for n in range(lasts, count) if received[n] == received[began]), count)
         if lasts < count and back - lasts < short and back < count:
             number = back
             continue
         if lasts - began >= short or (began, lasts) == (0, count):
-            yield Interval(heard=heard[began], from_s=stream.sent_at(began), until_s=stream.sent_at(lasts))
+            yield Interval(heard=received[began], from_s=stream.sent_at(began), until_s=stream.sent_at(lasts))
         began = number = lasts
 
 
@@ -98,9 +98,9 @@ def _pairs_in_words(pairs: list[tuple[Interval, ...]], last_query_s: float | Non
     return " or ".join(dict.fromkeys(_pair_in_words(pair, last_query_s) for pair in first_to_change))
 
 
-def _alike(one: tuple[Interval, ...], other: tuple[Interval, ...]) -> bool:
-    return len(one) == len(other) and all(
-        a.heard == b.heard and abs(a.from_s - b.from_s) <= SAME_S for a, b in zip(one, other, strict=True)
+def _alike(first: tuple[Interval, ...], other: tuple[Interval, ...]) -> bool:
+    return len(first) == len(other) and all(
+        a.heard == b.heard and abs(a.from_s - b.from_s) <= SAME_S for a, b in zip(first, other, strict=True)
     )
 
 
@@ -163,12 +163,12 @@ def _receivers(history: History, stream: PlanStream) -> str:
     }
     routers = {host.name for host in history.plan.hosts if host.kind is PeerKind.ROUTER}
     nodes = {host.name for host in history.plan.nodes} - {sender}
-    members = {name for one in history.plan.streams for name in one.receivers}
+    members = {name for other_stream in history.plan.streams for name in other_stream.receivers}
     if nodes <= reached:
         return "all nodes"
-    told = []
+    phrases = []
     if members & reached:
-        told.append("members of the other group")
+        phrases.append("members of the other group")
     if routers & reached:
-        told.append("router ports")
-    return " and ".join(told) or "no hosts"
+        phrases.append("router ports")
+    return " and ".join(phrases) or "no hosts"

@@ -109,8 +109,8 @@ def _entries(file: Path) -> dict[str, float]:
 def _content(file: Path) -> bytes:
     """Return the contents of a file, or no bytes if it is missing. Raises _UnusableError."""
     try:
-        with file.open("rb") as there:
-            content = there.read(_MAX_BYTES + 1)
+        with file.open("rb") as stream:
+            content = stream.read(_MAX_BYTES + 1)
     except FileNotFoundError:
         return b""
     except OSError as error:
@@ -139,12 +139,12 @@ def _enter(file: Path, new: Mapping[str, float]) -> str:
         return ""
     with _locked(place.parent):
         _require_durations_file(file)
-        there = read(file)
-        entries = dict(there.seconds)
+        existing = read(file)
+        entries = dict(existing.seconds)
         entries.update({name: round(took_s, 3) for name, took_s in new.items()})
         text = _text(_longest(entries, new))
         write_atomically(place, text.encode("utf-8", errors="backslashreplace"))  # names may be any bytes
-    return f"{there.problem}; it was replaced with a new file" if there.problem else ""
+    return f"{existing.problem}; it was replaced with a new file" if existing.problem else ""
 
 
 def _longest(entries: dict[str, float], new: Mapping[str, float]) -> dict[str, float]:

@@ -31,14 +31,14 @@ _ILLEGAL = re.compile("[^\\t\\n\\r\\x20-\\ud7ff\\ue000-\\ufffd\\U00010000-\\U001
 
 def junit(ran: Sequence[Ran]) -> str:
     """Return the JUnit XML document for these runs."""
-    cases = [_case(one) for one in ran]
+    cases = [_case(run) for run in ran]
     found = [element.tag for case in cases for element in case]
     suite = ET.Element(
         "testsuite",
         {count: str(found.count(tag)) for tag, count in _COUNTS.items()},
         name="mcast",
         tests=str(len(cases)),
-        time=_seconds(one.real_s for one in ran),
+        time=_seconds(run.real_s for run in ran),
     )
     suite.extend(cases)
     root = ET.Element("testsuites", name="mcast")
@@ -47,21 +47,21 @@ def junit(ran: Sequence[Ran]) -> str:
     return f'<?xml version="1.0" encoding="utf-8"?>\n{ET.tostring(root, encoding="unicode")}\n'
 
 
-def _case(one: Ran) -> ET.Element:
-    path, _, name = one.name.rpartition("::")
+def _case(run: Ran) -> ET.Element:
+    path, _, name = run.name.rpartition("::")
     case = ET.Element(
         "testcase",
         classname=_legal(path.replace("/", ".")),
-        name=_legal(name + one.suffix),
-        time=_seconds([one.real_s]),
+        name=_legal(name + run.suffix),
+        time=_seconds([run.real_s]),
     )
-    if assumptions := one.result.assumptions:
+    if assumptions := run.result.assumptions:
         properties = ET.SubElement(case, "properties")
         for assumption in assumptions:
             ET.SubElement(properties, "property", name="assumption", value=_legal(str(assumption)))
-    if (tag := _ELEMENTS.get(one.result.state)) is not None:
-        told = ET.SubElement(case, tag, message=_legal(one.result.reason))
-        told.text = _legal(one.text or one.result.reason)
+    if (tag := _ELEMENTS.get(run.result.state)) is not None:
+        element = ET.SubElement(case, tag, message=_legal(run.result.reason))
+        element.text = _legal(run.text or run.result.reason)
     if assumptions:  # GitLab does not show properties.
         ET.SubElement(case, "system-out").text = _legal("\n".join(block(assumptions)))
     return case

@@ -58,12 +58,12 @@ def merge(records: Iterable[Record]) -> Merged:
         counted, replaced = results(selection, last)
         made += counted
         warnings += _warnings(last, replaced)
-        nowhere = _lost(last)
-        there = {record.shard for record in last}
+        missing = _lost(last)
+        present = {record.shard for record in last}
         settings = {name: values for record in last for name, values in record.settings.items()}
-        lost += (_never_ran(name, shard, there, settings.get(name, ())) for name, shard in nowhere.items())
-        found = list(_problems(last, nowhere))
-        if set(nowhere.values()) - {None, *there}:
+        lost += (_never_ran(name, shard, present, settings.get(name, ())) for name, shard in missing.items())
+        found = list(_problems(last, missing))
+        if set(missing.values()) - {None, *present}:
             found += _duplicate_shards(selection)
         prefix = _distinction(settings, groups) if found else ""
         problems += (prefix + problem for problem in found)
@@ -99,13 +99,13 @@ def _distinction(settings: Mapping[str, Settings], groups: Sequence[Sequence[Rec
 
 def _lost(records: Sequence[Record]) -> dict[str, Shard | None]:
     """Map each run that has no result to the shard it was assigned to, or to None if no shard took it."""
-    there = {record.shard: record for record in records}
+    present = {record.shard: record for record in records}
     known = {name for record in records for name in record.ran}
     found: dict[str, Shard | None] = {}
     for record in records:
         for number, part in enumerate(record.cut, 1):
             shard = Shard(number=number, of=record.shard.of)
-            is_its_own = shard not in there or there[shard].cut == record.cut
+            is_its_own = shard not in present or present[shard].cut == record.cut
             for name in part:
                 if name not in known and (is_its_own or name not in found):
                     found[name] = shard if is_its_own else None
@@ -116,13 +116,13 @@ def _problems(records: Sequence[Record], lost: dict[str, Shard | None]) -> Itera
     """Yield a message with a suggested fix for each inconsistency."""
     if len({record.cut for record in records}) > 1:
         yield _partition_mismatch(records, [name for name, shard in lost.items() if shard is None])
-    there = {record.shard for record in records}
+    present = {record.shard for record in records}
     by_shard: dict[Shard, list[str]] = {}
     for name, shard in lost.items():
         if shard is not None:
             by_shard.setdefault(shard, []).append(name)
     for shard, names in sorted(by_shard.items()):
-        if shard in there:
+        if shard in present:
             yield f"shard {shard} ended early and has no result for {scenarios(names)}; run that job again"
         else:
             yield (
@@ -139,20 +139,22 @@ def _duplicate_shards(selection: Sequence[Record]) -> Iterator[str]:
             yield f"shard {shard} ran {count} times; give each job a different shard number"
 
 
-def _partition_mismatch(records: Sequence[Record], nowhere: Sequence[str]) -> str:
+def _partition_mismatch(records: Sequence[Record], missing: Sequence[str]) -> str:
     """Return a message that the machines used different partitions, with the consequences and a fix."""
     groups: dict[Cut, list[Shard]] = {}
     for record in records:
         groups.setdefault(record.cut, []).append(record.shard)
-    who = " versus ".join(" and ".join(map(str, shards)) for shards in groups.values())
+    groups_text = " versus ".join(" and ".join(map(str, shards)) for shards in groups.values())
     times = Counter(name for record in records for name in record.ran)
     twice = sorted(name for name, count in times.items() if count > 1)
     followed = "".join(
         f"; {scenarios(names)} {result}"
-        for names, result in ((nowhere, "did not run"), (twice, "ran more than once"))
+        for names, result in ((missing, "did not run"), (twice, "ran more than once"))
         if names
     )
-    return f"the shards partitioned the scenarios differently ({who}){followed}; {_remedy(list(groups))}"
+    return (
+        f"the shards partitioned the scenarios differently ({groups_text}){followed}; {_remedy(list(groups))}"
+    )
 
 
 def _remedy(cuts: Sequence[Cut]) -> str:
@@ -174,20 +176,20 @@ def _remedy(cuts: Sequence[Cut]) -> str:
     )
 
 
-def _missing_reason(shard: Shard | None, there: Set[Shard]) -> str:
+def _missing_reason(shard: Shard | None, present: Set[Shard]) -> str:
     """Return the reason why a run was not executed, worded to be understood from the report alone."""
     if shard is None:
         return (
             "the scenario did not run because the shards used different partitions, "
             "and none of them included it"
         )
-    what = "ended early" if shard in there else "is missing"
-    return f"the scenario did not run because shard {shard} {what}; run that job again"
+    state = "ended early" if shard in present else "is missing"
+    return f"the scenario did not run because shard {shard} {state}; run that job again"
 
 
-def _never_ran(name: str, shard: Shard | None, there: Set[Shard], settings: Settings) -> Ran:
+def _never_ran(name: str, shard: Shard | None, present: Set[Shard], settings: Settings) -> Ran:
     """Return a placeholder result for a run that was not executed."""
-    why = _missing_reason(shard, there)
+    why = _missing_reason(shard, present)
     path, _, run = name.rpartition("::")
     variant, _, backend = run.removesuffix("]").rpartition("[")
     options = [f"--{setting}" for setting in settings if not setting.startswith("file=")]
@@ -195,7 +197,7 @@ def _never_ran(name: str, shard: Shard | None, there: Set[Shard], settings: Sett
         name=f"{path.rpartition('/')[2].removesuffix(SUFFIX)}::{variant}",
         title=path,
         backend=backend,
-        state="interrupted" if shard in there else "missing",
+        state="interrupted" if shard in present else "missing",
         reason=why,
         again=shlex.join(("mcast", "run", f"{path}::{variant}", "--backend", backend, *options)),
     )

@@ -70,13 +70,13 @@ def answers(question: Question, *, jobs: int | None = None, by: Campaign | None 
     expectations: tuple[Origin, ...] = ()
     restored: dict[tuple[Assumption, ...], tuple[Assumption, ...]] = {(): ()}
     with closing(campaign.answers(_cells_and_assumptions, plan, question.size)) as found:
-        for setting, one in zip(question.settings(), found, strict=True):
-            if isinstance(one, HarnessError):
-                yield Row(setting=setting, refusal=_refusal(one))
+        for setting, result in zip(question.settings(), found, strict=True):
+            if isinstance(result, HarnessError):
+                yield Row(setting=setting, refusal=_refusal(result))
                 continue
             # Expectations cannot be varied, so they are the same in all plans.
             expectations = expectations or _expectations(question.plan(setting))
-            row_cells, cached = one
+            row_cells, cached = result
             if cached not in restored:
                 restored[cached] = restore_paths(cached, question.plan(setting))
             yield Row(

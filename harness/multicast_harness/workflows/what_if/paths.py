@@ -122,16 +122,16 @@ def _key(node: Node | None, part: str) -> str | int | None:
 
 def _unknown(loc: Loc, part: str, children: dict[str | int, Node]) -> str:
     """Return the error message for an unknown location, with the closest match or some alternatives."""
-    missing, there = _name((*loc, part)), [str(key) for key in children] or list(known_keys(loc))
-    known = (*there, *known_keys(loc), *(known_keys((*loc, ANY)) if holds_names(loc) else ()))
+    missing, available = _name((*loc, part)), [str(key) for key in children] or list(known_keys(loc))
+    known = (*available, *known_keys(loc), *(known_keys((*loc, ANY)) if holds_names(loc) else ()))
     near = closest(part, known)
     for key in known:
         if near == f'; did you mean "{key}"?':
             return f'unknown path "{missing}"; did you mean "{_name((*loc, key))}"?'
-    if not there:
+    if not available:
         return f'unknown path "{missing}": {_name(loc)} is empty'
-    listed = [_name((*loc, key)) for key in there[:_MAX_LISTED]]
-    more = ", ..." if len(there) > len(listed) else ""
+    listed = [_name((*loc, key)) for key in available[:_MAX_LISTED]]
+    more = ", ..." if len(available) > len(listed) else ""
     return f'unknown path "{missing}"; available paths: {", ".join(listed)}{more}'
 
 

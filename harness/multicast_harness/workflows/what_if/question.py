@@ -94,15 +94,17 @@ class Question:
 
     def examine(self) -> None:
         """Validate each value independently of the other axes. Raises VaryError with all invalid values."""
-        told: list[str] = []
+        messages: list[str] = []
         for axis in self.axes:
             for value in axis.values:
                 try:
                     self._revised(((axis, value),))
                 except VaryError as error:
-                    told += [text for text in error.messages if text.startswith(f"{OPTION} {axis.text}: ")]
-        if told:
-            raise VaryError(tuple(told))
+                    messages += [
+                        text for text in error.messages if text.startswith(f"{OPTION} {axis.text}: ")
+                    ]
+        if messages:
+            raise VaryError(tuple(messages))
 
     def _revised(self, changes: tuple[tuple[Axis, Value], ...]) -> LoadedVariant:
         def lay(tree: Mapping, *, early: bool) -> Mapping:
@@ -134,7 +136,7 @@ class Question:
 def read_axes(texts: tuple[str, ...]) -> tuple[Axis, ...]:
     """Parse options of the form ``PATH=VALUES`` into axes. Raises VaryError with all errors."""
     axes: list[Axis] = []
-    told: list[str] = []
+    messages: list[str] = []
     for text in texts:
         path, equals, written = text.partition("=")
         try:
@@ -143,15 +145,15 @@ def read_axes(texts: tuple[str, ...]) -> tuple[Axis, ...]:
             found = paths.parse(path)
             axes.append(Axis(text=text, path=found, values=read(written, _place(text))))
         except (paths.PathError, ValuesError) as error:
-            told.append(f"{OPTION} {text}: {error}")
+            messages.append(f"{OPTION} {text}: {error}")
     twice = [
         axis
         for number, axis in enumerate(axes)
-        if axis.path.parts in [one.path.parts for one in axes[:number]]
+        if axis.path.parts in [earlier.path.parts for earlier in axes[:number]]
     ]
-    told += [f"{OPTION} {axis.text}: {axis.path.text} is specified more than once" for axis in twice]
-    if told:
-        raise VaryError(tuple(told))
+    messages += [f"{OPTION} {axis.text}: {axis.path.text} is specified more than once" for axis in twice]
+    if messages:
+        raise VaryError(tuple(messages))
     return tuple(axes)
 
 

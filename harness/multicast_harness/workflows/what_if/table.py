@@ -87,9 +87,11 @@ def as_csv(tables: Sequence[Answered]) -> str:
     for table in tables:
         own = [_heading(where) for where in table.expectations]
         for row in table.rows:
-            said = dict(zip(own, _words(row, len(own)), strict=True))
+            cells_by_heading = dict(zip(own, _words(row, len(own)), strict=True))
             values = [value.text for value in row.setting]
-            writer.writerow([table.question.variant.name, *values, *(said.get(name, "") for name in columns)])
+            writer.writerow(
+                [table.question.variant.name, *values, *(cells_by_heading.get(name, "") for name in columns)]
+            )
     return out.getvalue()
 
 
@@ -159,5 +161,5 @@ def _line(
     padded = [f"{cell:{width}}" for cell, width in zip(cells, widths, strict=True)]
     padded[-1] = padded[-1].rstrip()
     if painter is not None:
-        padded = [painter.wrong(one) if wrong else one for one, wrong in zip(padded, bad, strict=True)]
+        padded = [painter.wrong(text) if wrong else text for text, wrong in zip(padded, bad, strict=True)]
     return f"  {_GAP.join(padded)}".rstrip()

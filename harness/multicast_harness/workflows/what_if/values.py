@@ -48,8 +48,8 @@ def read(text: str, place: Path) -> tuple[Value, ...]:
     """
     found: dict[str, Value] = {}
     for part in _split(text):
-        for one in _expand_range(part) or (part,):
-            found.setdefault(one, Value(text=one, node=_node(one, place)))
+        for item in _expand_range(part) or (part,):
+            found.setdefault(item, Value(text=item, node=_node(item, place)))
     if len(found) > MOST_VALUES:
         raise ValuesError(f"too many values: got {len(found)}, but the limit is {MOST_VALUES}")
     return tuple(found.values())
@@ -80,12 +80,12 @@ def _split(text: str) -> Iterator[str]:
 
 def _require_value(part: str, text: str) -> str:
     if not part.strip():
-        what = (
+        problem = (
             "a value is missing"
             if text.strip()
             else "no values given; specify a comma-separated list, such as on,off"
         )
-        raise ValuesError(f'"{text}": {what}' if text.strip() else what)
+        raise ValuesError(f'"{text}": {problem}' if text.strip() else problem)
     return part.strip()
 
 

@@ -81,7 +81,7 @@ def test_json(capsys):
     assert data["verdict"] == "probable cause: snooping without a querier"
     best = data["causes"][0]
     assert best["cause"] == "snooping-without-querier"
-    assert best["score"] == sum(one["weight"] for one in (*best["supports"], *best["against"]))
+    assert best["score"] == sum(evidence["weight"] for evidence in (*best["supports"], *best["against"]))
     assert best["supports"][0]["lines"][0].endswith("mail.txt:11-14")
     (file,) = data["files"]
     assert [section["what"] for section in file["sections"]] == ["omping", "show igmp-snooping vlans (Junos)"]

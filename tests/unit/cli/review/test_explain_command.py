@@ -123,10 +123,10 @@ def test_a_run_is_explained_from_its_folder(file, capsys, tmp_path):
     ],
 )
 def test_mistakes(file, capsys, arguments, error):
-    assert ask(*(one.format(file) for one in arguments)) is ExitCode.BAD_INPUT
-    said = capsys.readouterr()
-    assert error.format(file) in said.err
-    assert said.out == ""
+    assert ask(*(argument.format(file) for argument in arguments)) is ExitCode.BAD_INPUT
+    captured = capsys.readouterr()
+    assert error.format(file) in captured.err
+    assert captured.out == ""
 
 
 def test_help_has_examples(capsys):

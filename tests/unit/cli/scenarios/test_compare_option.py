@@ -22,10 +22,10 @@ def with_quirk(file: Path) -> Path:
 
 
 def test_two_that_are_alike_pass_in_one_line(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*COMPARED, str(scenario("a", "good")))
+    result = mcast(*COMPARED, str(scenario("a", "good")))
 
-    assert told.code is ExitCode.PASSED
-    (line,) = told.out.splitlines()
+    assert result.code is ExitCode.PASSED
+    (line,) = result.out.splitlines()
     assert line.startswith("a::good [fake seed=1]  PASSED")
     assert line.endswith("; the same on fake-virtual")
     assert sorted(path.name for path in Path(".harness").iterdir()) == [
@@ -35,10 +35,10 @@ def test_two_that_are_alike_pass_in_one_line(mcast: Mcast, scenario: Scenario) -
 
 
 def test_two_that_part_fail_and_say_where(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*COMPARED, str(scenario("a", "parts")))
+    result = mcast(*COMPARED, str(scenario("a", "parts")))
 
-    assert told.code is ExitCode.FAILED
-    lines = [line.strip() for line in told.out.splitlines()]
+    assert result.code is ExitCode.FAILED
+    lines = [line.strip() for line in result.out.splitlines()]
     assert lines[0].endswith("; differs from fake-virtual, but should not")
     assert lines[1] == "fake and fake-virtual first differ at 5.0 s: between n1 and n2"
     assert lines[2] == "fake delivers 6 of 6 datagrams of ring from n1 to n2 until 10.0 s"
@@ -51,59 +51,59 @@ def test_two_that_part_fail_and_say_where(mcast: Mcast, scenario: Scenario) -> N
 
 
 def test_a_named_quirk_explains_a_parting(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*COMPARED, str(with_quirk(scenario("a", "parts"))))
+    result = mcast(*COMPARED, str(with_quirk(scenario("a", "parts"))))
 
-    assert told.code is ExitCode.PASSED
-    assert "; differs from fake-virtual, as the quirk in the scenario explains" in told.out
-    assert "the quirk in the scenario that explains it: a measured habit" in told.out
+    assert result.code is ExitCode.PASSED
+    assert "; differs from fake-virtual, as the quirk in the scenario explains" in result.out
+    assert "the quirk in the scenario that explains it: a measured habit" in result.out
 
 
 def test_a_quirk_that_explains_nothing_is_remarked(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*COMPARED, str(with_quirk(scenario("a", "good"))))
+    result = mcast(*COMPARED, str(with_quirk(scenario("a", "good"))))
 
-    assert told.code is ExitCode.PASSED
-    assert "do not differ, although the scenario names a quirk: a measured habit" in told.out
+    assert result.code is ExitCode.PASSED
+    assert "do not differ, although the scenario names a quirk: a measured habit" in result.out
 
 
 def test_the_other_way_round_the_computed_run_is_told(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast("run", "--backend", "fake-virtual", "--compare", "fake", str(scenario("a", "parts")))
+    result = mcast("run", "--backend", "fake-virtual", "--compare", "fake", str(scenario("a", "parts")))
 
-    assert told.code is ExitCode.FAILED
-    assert told.out.startswith("a::parts [fake-virtual seed=1]  FAILED")
-    assert "fake-virtual and fake first differ at 5.0 s" in told.out
-    assert "fake-virtual delivers none of 6 datagrams" in told.out
+    assert result.code is ExitCode.FAILED
+    assert result.out.startswith("a::parts [fake-virtual seed=1]  FAILED")
+    assert "fake-virtual and fake first differ at 5.0 s" in result.out
+    assert "fake-virtual delivers none of 6 datagrams" in result.out
 
 
 def test_a_run_that_fails_says_both(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*COMPARED, str(scenario("a", "lost")))
+    result = mcast(*COMPARED, str(scenario("a", "lost")))
 
-    assert told.code is ExitCode.FAILED
-    assert told.out.startswith("a::lost [fake seed=1]  FAILED")
-    assert "; the same on fake-virtual" in told.out.splitlines()[0]
+    assert result.code is ExitCode.FAILED
+    assert result.out.startswith("a::lost [fake seed=1]  FAILED")
+    assert "; the same on fake-virtual" in result.out.splitlines()[0]
 
 
 def test_what_this_machine_disturbed_is_compared_again_alone(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*COMPARED, str(scenario("a", "uncertain")))
+    result = mcast(*COMPARED, str(scenario("a", "uncertain")))
 
-    assert told.code is ExitCode.PASSED
-    assert "the same on fake-virtual" in told.out
+    assert result.code is ExitCode.PASSED
+    assert "the same on fake-virtual" in result.out
     assert (
         "run again alone, at speed 25, because in the first run this machine dropped 7 frames (backlog)"
-        in told.out
+        in result.out
     )
 
 
 def test_a_lab_that_breaks_is_not_compared(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*COMPARED, str(scenario("a", "broken")))
+    result = mcast(*COMPARED, str(scenario("a", "broken")))
 
-    assert told.code is ExitCode.INTERNAL
+    assert result.code is ExitCode.INTERNAL
     assert not Path(".harness/a-broken-fake-virtual-1").exists()
 
 
 def test_json_holds_both_runs_and_the_comparison(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*COMPARED, "--json", str(scenario("a", "parts")))
+    result = mcast(*COMPARED, "--json", str(scenario("a", "parts")))
 
-    found = json.loads(told.out)
+    found = json.loads(result.out)
     assert found["comparison"]["agreement"] == "parted"
     first = found["comparison"]["partings"][0]
     assert (first["subject"], first["at_s"], first["hosts"]) == ("delivery", 5.0, ["n1", "n2"])
@@ -125,10 +125,10 @@ def test_json_holds_both_runs_and_the_comparison(mcast: Mcast, scenario: Scenari
 def test_what_cannot_be_compared_is_said_before_anything_runs(
     mcast: Mcast, scenario: Scenario, options: tuple[str, ...], words: str
 ) -> None:
-    told = mcast("run", "--backend", "fake", *options, str(scenario("a", "good")))
+    result = mcast("run", "--backend", "fake", *options, str(scenario("a", "good")))
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert words in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert words in result.err
     assert not Path(".harness").exists()
 
 
@@ -136,7 +136,7 @@ def test_an_empty_quirk_is_a_mistake(mcast: Mcast, scenario: Scenario) -> None:
     file = scenario("a", "good")
     file.write_text(file.read_text(encoding="utf-8") + 'quirk: ""\n', encoding="utf-8")
 
-    told = mcast("check", str(file))
+    result = mcast("check", str(file))
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert "a.scenario.yaml:19:8: too short" in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert "a.scenario.yaml:19:8: too short" in result.err

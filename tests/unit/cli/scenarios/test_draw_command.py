@@ -22,9 +22,9 @@ def test_a_scenario_in_every_format(scenario, mcast, tmp_path):
     assert ElementTree.parse(tmp_path / "network.svg").getroot().tag.endswith("svg")
     assert mcast("draw", file, "-o", "network.drawio").code is ExitCode.PASSED
     assert ElementTree.parse(tmp_path / "network.drawio").getroot().tag == "mxfile"
-    told = mcast("draw", file, "--format", "dot")
-    assert told.out.startswith(("graph", "strict graph"))
-    assert "n3" in told.out
+    result = mcast("draw", file, "--format", "dot")
+    assert result.out.startswith(("graph", "strict graph"))
+    assert "n3" in result.out
 
 
 def test_a_topology_and_the_folder_of_a_run(scenario, mcast):
@@ -40,15 +40,15 @@ def test_what_somebody_wrote_stays_text(tmp_path, mcast, form):
     network = {"switches": {"sw1": {"profile": "class-a"}}, "nodes": {"n": {"count": 2, "on": "sw1"}}}
     keys = {"scenario": MARKUP, "source": MARKUP, "duration": "1s", "network": network}
     file.write_text(json.dumps(keys), encoding="utf-8")
-    told = mcast("draw", str(file), "--format", form)
-    assert told.code is ExitCode.PASSED
+    result = mcast("draw", str(file), "--format", form)
+    assert result.code is ExitCode.PASSED
     if form == "dot":
-        assert r"<script>alert(\"1\")</script>" in told.out
+        assert r"<script>alert(\"1\")</script>" in result.out
     else:
         texts = [
             text
-            for one in ElementTree.fromstring(told.out).iter()
-            for text in (one.text, *one.attrib.values())
+            for element in ElementTree.fromstring(result.out).iter()
+            for text in (element.text, *element.attrib.values())
         ]
         assert any(text and MARKUP in text for text in texts)
 

@@ -7,9 +7,9 @@ from multicast_harness.errors import ExitCode
 
 def test_all_that_ran_is_on_the_page(scenario, mcast, tmp_path):
     file = scenario("mixed", "fine", "lost", "broken", "toolless", "stopped")
-    told = mcast("run", str(file), "--backend", "fake", "--html", "all.html")
-    assert told.code is ExitCode.INTERRUPTED
-    assert "report: all.html" in told.err
+    result = mcast("run", str(file), "--backend", "fake", "--html", "all.html")
+    assert result.code is ExitCode.INTERRUPTED
+    assert "report: all.html" in result.err
     page = (tmp_path / "all.html").read_text(encoding="utf-8")
     for state, count in {"passed": 1, "failed": 1, "error": 2, "interrupted": 1}.items():
         assert f'<span class="status {state}">{count} {state}</span>' in page
@@ -18,7 +18,7 @@ def test_all_that_ran_is_on_the_page(scenario, mcast, tmp_path):
 
 def test_a_file_of_somebody_else_is_refused_before_anything_runs(scenario, mcast, tmp_path):
     (tmp_path / "notes.html").write_text("mine", encoding="utf-8")
-    told = mcast("run", str(scenario("one", "fine")), "--backend", "fake", "--html", "notes.html")
-    assert told.code is ExitCode.HOST_CANNOT
-    assert "already exists and is not a report" in told.err
+    result = mcast("run", str(scenario("one", "fine")), "--backend", "fake", "--html", "notes.html")
+    assert result.code is ExitCode.HOST_CANNOT
+    assert "already exists and is not a report" in result.err
     assert not (tmp_path / ".harness").exists()

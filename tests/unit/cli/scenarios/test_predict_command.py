@@ -23,20 +23,20 @@ def _faked_model(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_the_report_is_that_of_a_run_without_a_folder(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast("predict", str(scenario("a", "good", "lost")))
+    result = mcast("predict", str(scenario("a", "good", "lost")))
 
-    assert told.code is ExitCode.FAILED
-    lines = told.out.splitlines()
+    assert result.code is ExitCode.FAILED
+    lines = result.out.splitlines()
     assert lines[0].startswith("a::good [fake-virtual seed=1]  PASSED  1 expectation in ")
     assert lines[-1].strip() == "again: mcast predict a.scenario.yaml::lost --seed 1 --speed 100"
-    assert told.err.startswith("1 passed, 1 failed in ")
+    assert result.err.startswith("1 passed, 1 failed in ")
     assert not Path(".harness").exists()
 
 
 def test_seed_and_speed_are_the_command_lines(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast("predict", f"{scenario('a', 'lost')}::lost", "--seed", "9", "--speed", "50")
+    result = mcast("predict", f"{scenario('a', 'lost')}::lost", "--seed", "9", "--speed", "50")
 
-    assert told.out.splitlines()[-1].endswith("--seed 9 --speed 50")
+    assert result.out.splitlines()[-1].endswith("--seed 9 --speed 50")
 
 
 def test_many_that_take_long_share_the_cores_and_are_told_in_their_order(
@@ -45,19 +45,19 @@ def test_many_that_take_long_share_the_cores_and_are_told_in_their_order(
     monkeypatch.setattr(processes, "PATIENCE_S", -1.0)
     monkeypatch.setattr(os, "sched_getaffinity", lambda _: {0, 1})
     files = [str(scenario(name, "good", "lost")) for name in "abc"]
-    told = mcast("predict", *files)
+    result = mcast("predict", *files)
 
-    assert told.code is ExitCode.FAILED
-    heads = [line.split()[0] for line in told.out.splitlines() if "[fake-virtual" in line]
+    assert result.code is ExitCode.FAILED
+    heads = [line.split()[0] for line in result.out.splitlines() if "[fake-virtual" in line]
     assert heads == [f"{name}::{variant}" for name in "abc" for variant in ("good", "lost")]
-    assert told.err.startswith("3 passed, 3 failed in ")
+    assert result.err.startswith("3 passed, 3 failed in ")
 
 
 def test_run_folders_only_where_they_are_wanted(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast("predict", str(scenario("a", "good")), "--folder", "runs", "--json")
+    result = mcast("predict", str(scenario("a", "good")), "--folder", "runs", "--json")
 
-    assert told.code is ExitCode.PASSED
-    found = json.loads(told.out)
+    assert result.code is ExitCode.PASSED
+    found = json.loads(result.out)
     assert (found["status"], found["kernel"]) == ("passed", "")
     assert (Path(found["folder"]) / "run.jsonl").exists()
     assert mcast("judge", found["folder"]).code is ExitCode.PASSED
@@ -67,29 +67,29 @@ def test_mistakes_of_all_files_come_before_any_prediction(mcast: Mcast, scenario
     scenario("a", "good")
     scenario("b", "good", result="al")
 
-    told = mcast("predict", ".")
+    result = mcast("predict", ".")
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert told.out == ""
-    assert "b.scenario.yaml:18:17" in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert result.out == ""
+    assert "b.scenario.yaml:18:17" in result.err
 
 
 def test_ctrl_c_ends_with_what_there_is(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast("predict", str(scenario("a", "good", "stopped", "other")))
+    result = mcast("predict", str(scenario("a", "good", "stopped", "other")))
 
-    assert told.code is ExitCode.INTERRUPTED
-    assert [line.split()[0] for line in told.out.splitlines() if "seed=1]" in line] == [
+    assert result.code is ExitCode.INTERRUPTED
+    assert [line.split()[0] for line in result.out.splitlines() if "seed=1]" in line] == [
         "a::good",
         "a::stopped",
     ]
-    assert "1 passed, 1 interrupted" in told.err
+    assert "1 passed, 1 interrupted" in result.err
 
 
 def test_run_in_virtual_time_needs_no_process(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast("run", "--backend", "fake-virtual", str(scenario("a", "lost")))
+    result = mcast("run", "--backend", "fake-virtual", str(scenario("a", "lost")))
 
-    assert told.code is ExitCode.FAILED
-    assert told.out.splitlines()[-1].strip() == (
+    assert result.code is ExitCode.FAILED
+    assert result.out.splitlines()[-1].strip() == (
         "again: mcast run a.scenario.yaml::lost --backend fake-virtual --seed 1 --speed 100"
     )
     assert Path(".harness/a-lost-fake-virtual-1/run.jsonl").exists()
@@ -99,9 +99,9 @@ def test_run_in_virtual_time_needs_no_process(mcast: Mcast, scenario: Scenario) 
 
 @pytest.mark.parametrize("option", [("--hold",), ("--pcap", "sw1:p1")])
 def test_what_only_a_lab_can_do_is_refused(mcast: Mcast, scenario: Scenario, option: tuple[str, ...]) -> None:
-    told = mcast("run", "--backend", "fake-virtual", str(scenario("a", "good")), *option)
+    result = mcast("run", "--backend", "fake-virtual", str(scenario("a", "good")), *option)
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert option[0] in told.err
-    assert "the fake-virtual backend does not build one; use --backend netns" in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert option[0] in result.err
+    assert "the fake-virtual backend does not build one; use --backend netns" in result.err
     assert not Path(".harness").exists()

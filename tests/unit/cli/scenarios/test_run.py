@@ -17,19 +17,19 @@ FAKE = ("run", "--backend", "fake")
 
 
 def test_what_passes_is_a_line_and_exits_0(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*FAKE, str(scenario("a", "good")))
+    result = mcast(*FAKE, str(scenario("a", "good")))
 
-    assert told.code is ExitCode.PASSED
-    (line,) = told.out.splitlines()
+    assert result.code is ExitCode.PASSED
+    (line,) = result.out.splitlines()
     assert line.startswith("a::good [fake seed=1]  PASSED")
-    assert told.err == ""
+    assert result.err == ""
 
 
 def test_what_fails_ends_with_the_replay_command(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*FAKE, str(scenario("a", "lost")), "--seed", "9", "--speed", "50")
+    result = mcast(*FAKE, str(scenario("a", "lost")), "--seed", "9", "--speed", "50")
 
-    assert told.code is ExitCode.FAILED
-    assert told.out.splitlines()[-1].strip() == (
+    assert result.code is ExitCode.FAILED
+    assert result.out.splitlines()[-1].strip() == (
         "again: mcast run a.scenario.yaml::lost --backend fake --seed 9 --speed 50"
     )
     assert Path(".harness/a-lost-fake-9/run.jsonl").exists()
@@ -55,11 +55,11 @@ def test_many_are_counted_and_the_gravest_decides(mcast: Mcast, scenario: Scenar
     scenario("a", "good", "lost")
     scenario("b", "good")
 
-    told = mcast(*FAKE, ".")
+    result = mcast(*FAKE, ".")
 
-    assert told.code is ExitCode.FAILED
-    assert told.err.startswith("2 passed, 1 failed in ")
-    assert [line.split()[0] for line in told.out.splitlines() if "::" in line and "[" in line] == [
+    assert result.code is ExitCode.FAILED
+    assert result.err.startswith("2 passed, 1 failed in ")
+    assert [line.split()[0] for line in result.out.splitlines() if "::" in line and "[" in line] == [
         "a::good",
         "a::lost",
         "b::good",
@@ -67,10 +67,10 @@ def test_many_are_counted_and_the_gravest_decides(mcast: Mcast, scenario: Scenar
 
 
 def test_quiet_prints_only_what_did_not_pass(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*FAKE, "-q", str(scenario("a", "good", "lost")))
+    result = mcast(*FAKE, "-q", str(scenario("a", "good", "lost")))
 
-    assert "a::good" not in told.out
-    assert "a::lost" in told.out
+    assert "a::good" not in result.out
+    assert "a::lost" in result.out
 
 
 def test_a_variant_is_named_in_two_ways(mcast: Mcast, scenario: Scenario) -> None:
@@ -82,10 +82,10 @@ def test_a_variant_is_named_in_two_ways(mcast: Mcast, scenario: Scenario) -> Non
 
 
 def test_an_unknown_variant_is_a_usage_error_with_a_guess(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*FAKE, f"{scenario('a', 'good', 'lost')}::god")
+    result = mcast(*FAKE, f"{scenario('a', 'good', 'lost')}::god")
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert 'did you mean "good"?' in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert 'did you mean "good"?' in result.err
     assert not Path(".harness").exists()
 
 
@@ -106,10 +106,10 @@ def test_wrong_usage_exits_4_and_builds_nothing(
 ) -> None:
     scenario("a", "good", "lost")
 
-    told = mcast(*FAKE, *arguments)
+    result = mcast(*FAKE, *arguments)
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert words in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert words in result.err
     assert not Path(".harness").exists()
 
 
@@ -119,45 +119,45 @@ def test_mistakes_of_all_files_are_told_before_anything_runs(mcast: Mcast, scena
         file = scenario(name, "good")
         file.write_text(file.read_text("utf-8").replace("traffic:", "trafic:"), "utf-8")
 
-    told = mcast(*FAKE, ".")
+    result = mcast(*FAKE, ".")
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert "bad.scenario.yaml:10:1: " in told.err
-    assert "worse.scenario.yaml:10:1: " in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert "bad.scenario.yaml:10:1: " in result.err
+    assert "worse.scenario.yaml:10:1: " in result.err
     assert not Path(".harness").exists()
 
 
 def test_a_speed_that_cannot_be_held_exits_4_at_its_line(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*FAKE, str(scenario("a", "good", speed=1000)))
+    result = mcast(*FAKE, str(scenario("a", "good", speed=1000)))
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert "a.scenario.yaml:3:8: every node: a timer is too short at speed 1000" in told.out
+    assert result.code is ExitCode.BAD_INPUT
+    assert "a.scenario.yaml:3:8: every node: a timer is too short at speed 1000" in result.out
 
 
 def test_a_host_that_cannot_exits_6_with_the_cure(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast("run", "--backend", "fake-hostless", str(scenario("a", "good")))
+    result = mcast("run", "--backend", "fake-hostless", str(scenario("a", "good")))
 
-    assert told.code is ExitCode.HOST_CANNOT
-    assert "network namespaces are missing; fix: run as root" in told.out
-    assert "without a lab: mcast predict a.scenario.yaml::good\n" in told.out
+    assert result.code is ExitCode.HOST_CANNOT
+    assert "network namespaces are missing; fix: run as root" in result.out
+    assert "without a lab: mcast predict a.scenario.yaml::good\n" in result.out
 
 
 def test_a_broken_lab_exits_3_with_its_words(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*FAKE, str(scenario("a", "broken")))
+    result = mcast(*FAKE, str(scenario("a", "broken")))
 
-    assert told.code is ExitCode.INTERNAL
-    assert "netlink: the kernel refused it" in told.out
-    assert "Traceback" not in told.out + told.err
+    assert result.code is ExitCode.INTERNAL
+    assert "netlink: the kernel refused it" in result.out
+    assert "Traceback" not in result.out + result.err
 
 
 @pytest.mark.parametrize("command", [FAKE, ("predict",), ("check",)])
 def test_an_empty_folder_is_named_and_exits_5(mcast: Mcast, tmp_path: Path, command: tuple[str, ...]) -> None:
     (tmp_path / "empty").mkdir()
 
-    told = mcast(*command, str(tmp_path / "empty"))
+    result = mcast(*command, str(tmp_path / "empty"))
 
-    assert told.code is ExitCode.NOTHING
-    assert told.err == f"{tmp_path / 'empty'}: this folder has no files named *.scenario.yaml\n"
+    assert result.code is ExitCode.NOTHING
+    assert result.err == f"{tmp_path / 'empty'}: this folder has no files named *.scenario.yaml\n"
 
 
 @pytest.mark.parametrize("command", [FAKE, ("predict",)])
@@ -168,8 +168,8 @@ def test_what_may_not_be_meant_is_told_once_before_the_run(
     text = file.read_text("utf-8").replace("speed: 100\n", "").replace("{profile: class-a}", "{}")
     file.write_text(text.replace("duration: 11s", "duration: 10m"), "utf-8")
 
-    told = mcast(*command, f"{file}::good")
-    warnings = [line for line in told.err.splitlines() if "warning" in line]
+    result = mcast(*command, f"{file}::good")
+    warnings = [line for line in result.err.splitlines() if "warning" in line]
     assert [line.partition(": warning: ")[0] for line in warnings] == [f"{file}:3:11", f"{file}:6:10"]
     assert "takes 10 minutes of real time" in warnings[0]
 
@@ -181,12 +181,12 @@ def test_what_may_not_be_meant_is_told_once_before_the_run(
 def test_json_is_one_document(mcast: Mcast, scenario: Scenario) -> None:
     file = scenario("a", "good", "lost")
 
-    one = json.loads(mcast(*FAKE, "--json", f"{file}::good").out)
+    single = json.loads(mcast(*FAKE, "--json", f"{file}::good").out)
     many = json.loads(mcast(*FAKE, "--json", str(file)).out)
 
-    assert one["status"] == "passed"
-    assert one["folder"] == ".harness/a-good-fake-1"
-    assert [each["status"] for each in many] == ["passed", "failed"]
+    assert single["status"] == "passed"
+    assert single["folder"] == ".harness/a-good-fake-1"
+    assert [document["status"] for document in many] == ["passed", "failed"]
     assert many[1]["replay"].startswith("mcast run a.scenario.yaml::lost")
 
 
@@ -204,19 +204,19 @@ def test_ctrl_c_tears_down_tells_and_exits_2(
 
     monkeypatch.setattr(Pool, "wait", interrupted)
 
-    told = mcast(*FAKE, str(scenario("a", "slow", speed=1)))
+    result = mcast(*FAKE, str(scenario("a", "slow", speed=1)))
 
-    assert told.code is ExitCode.INTERRUPTED
-    assert "tearing down" in told.err
-    assert "a::slow [fake seed=1]  INTERRUPTED" in told.out
-    assert "again: mcast run" in told.out
+    assert result.code is ExitCode.INTERRUPTED
+    assert "tearing down" in result.err
+    assert "a::slow [fake seed=1]  INTERRUPTED" in result.out
+    assert "again: mcast run" in result.out
 
 
 def test_a_repetition_is_never_hidden(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast(*FAKE, str(scenario("a", "late")))
+    result = mcast(*FAKE, str(scenario("a", "late")))
 
-    assert told.code is ExitCode.PASSED
+    assert result.code is ExitCode.PASSED
     assert (
         "run again alone, at speed 25, because in the first run this machine dropped 7 frames (backlog)"
-        in told.out
+        in result.out
     )

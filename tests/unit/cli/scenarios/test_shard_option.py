@@ -37,8 +37,11 @@ def cases(file="runs/junit.xml"):
 
 
 def test_three_shards_are_one_report_and_one_junit_file(shards, mcast):
-    told = shards(1, 2, 3)
-    assert all("shard" in one.err and "of 6 scenarios; durations are estimated" in one.err for one in told)
+    results = shards(1, 2, 3)
+    assert all(
+        "shard" in result.err and "of 6 scenarios; durations are estimated" in result.err
+        for result in results
+    )
     merged = mcast("report", "merge", "runs")
     assert merged.code is ExitCode.FAILED
     assert merged.out.splitlines()[-2:] == ["runs/report.html", "runs/junit.xml"]
@@ -73,12 +76,12 @@ def test_shards_are_cut_by_the_durations_of_earlier_runs(shards, mcast):
     }
     data["seconds"]["b.scenario.yaml::well[fake]"] = 1000
     durations.write_text(json.dumps(data).replace("\n", "\r\n"), encoding="utf-8")
-    (told,) = shards(1, options=("--durations", str(durations)))
+    (result,) = shards(1, options=("--durations", str(durations)))
     assert (
         "shard 1/3 runs 1 of 6 scenarios; durations were read from known.json (5 of 6; "
-        "the rest are estimated); " in told.err
+        "the rest are estimated); " in result.err
     )
-    assert told.out.startswith("b::well")
+    assert result.out.startswith("b::well")
 
 
 def test_a_run_without_shards_keeps_how_long_it_took(mcast, scenario):
@@ -90,20 +93,21 @@ def test_a_run_without_shards_keeps_how_long_it_took(mcast, scenario):
 
 def test_an_empty_shard_passes_and_says_so(mcast, scenario):
     scenario("a", "fine")
-    told = [mcast(*FAKE, ".", "--shard", f"{number}/2", "--json") for number in (1, 2)]
-    assert [one.code for one in told] == [ExitCode.PASSED, ExitCode.PASSED]
+    results = [mcast(*FAKE, ".", "--shard", f"{number}/2", "--json") for number in (1, 2)]
+    assert [result.code for result in results] == [ExitCode.PASSED, ExitCode.PASSED]
     assert (
-        told[1].err == "shard 2/2 is empty, because all selected scenarios (1) are assigned to other shards\n"
+        results[1].err
+        == "shard 2/2 is empty, because all selected scenarios (1) are assigned to other shards\n"
     )
-    assert json.loads(told[1].out) == []
+    assert json.loads(results[1].out) == []
     assert mcast("report", "merge", "runs").code is ExitCode.PASSED
 
 
 @pytest.mark.parametrize("text", ["0/3", "4/3", "a/b", "3"])
 def test_what_is_no_shard_is_refused(mcast, scenario, text):
-    told = mcast(*FAKE, str(scenario("a", "fine")), "--shard", text)
-    assert told.code is ExitCode.BAD_INPUT
-    assert f"invalid shard '{text}': expected NUMBER/TOTAL, such as 3/10" in told.err
+    result = mcast(*FAKE, str(scenario("a", "fine")), "--shard", text)
+    assert result.code is ExitCode.BAD_INPUT
+    assert f"invalid shard '{text}': expected NUMBER/TOTAL, such as 3/10" in result.err
 
 
 def test_a_missing_shard_is_told_and_stands_in_the_report(shards, mcast):
@@ -112,8 +116,8 @@ def test_a_missing_shard_is_told_and_stands_in_the_report(shards, mcast):
     assert merged.code is ExitCode.INTERRUPTED
     assert "shard 2/3 is missing, so there is no result for 2 scenarios" in merged.err
     assert merged.err.splitlines()[-1].endswith("2 missing")
-    told = Path("runs/junit.xml").read_text(encoding="utf-8")
-    assert "the scenario did not run because shard 2/3 is missing; run that job again" in told
+    xml = Path("runs/junit.xml").read_text(encoding="utf-8")
+    assert "the scenario did not run because shard 2/3 is missing; run that job again" in xml
 
 
 def test_a_folder_that_is_merged_twice_counts_once(shards, mcast):
@@ -139,8 +143,10 @@ def test_a_shard_that_was_killed_has_what_it_ran(mcast, scenario):
     merged = mcast("report", "merge", "runs")
     assert merged.code is ExitCode.INTERRUPTED
     assert merged.err.splitlines() == [
-        "shard 1/1 ended early and has no result for 1 scenario (a.scenario.yaml::slow[fake]); "
-        "run that job again",
+        (
+            "shard 1/1 ended early and has no result for 1 scenario (a.scenario.yaml::slow[fake]); "
+            "run that job again"
+        ),
         "1 passed, 1 interrupted",
     ]
 
@@ -157,9 +163,9 @@ def test_a_damaged_record_is_named_and_the_others_count(shards, mcast):
 def test_runs_without_shards_are_shown_by_the_other_report(mcast, scenario):
     scenario("a", "fine")
     mcast(*FAKE, ".")
-    told = mcast("report", "merge", "runs")
-    assert told.code is ExitCode.BAD_INPUT
-    assert "to report on runs without --shard, use: mcast report RUN..." in told.err
+    result = mcast("report", "merge", "runs")
+    assert result.code is ExitCode.BAD_INPUT
+    assert "to report on runs without --shard, use: mcast report RUN..." in result.err
 
 
 def test_a_folder_that_is_called_merge_is_still_shown(mcast, scenario):
@@ -171,7 +177,7 @@ def test_a_folder_that_is_called_merge_is_still_shown(mcast, scenario):
 def test_somebody_elses_junit_file_is_not_replaced(shards, mcast):
     shards(1, of=1)
     Path("mine.xml").write_text("<notes/>", encoding="utf-8")
-    told = mcast("report", "merge", "runs", "--junit", "mine.xml")
-    assert told.code is ExitCode.HOST_CANNOT
-    assert "mine.xml already exists and is not a JUnit file" in told.err
+    result = mcast("report", "merge", "runs", "--junit", "mine.xml")
+    assert result.code is ExitCode.HOST_CANNOT
+    assert "mine.xml already exists and is not a JUnit file" in result.err
     assert not Path("runs/report.html").exists()

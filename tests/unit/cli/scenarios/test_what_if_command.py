@@ -44,23 +44,23 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
 
 
 def test_a_table_of_one_variant(mcast: Mcast, file: str) -> None:
-    told = mcast("what-if", f"{file}::as-shipped", "--vary", "switches.*.querier=on,off")
+    result = mcast("what-if", f"{file}::as-shipped", "--vary", "switches.*.querier=on,off")
 
-    assert told.code is ExitCode.PASSED
-    lines = told.out.splitlines()
+    assert result.code is ExitCode.PASSED
+    lines = result.out.splitlines()
     assert lines[0] == "lost::as-shipped  2 combinations"
     assert lines[1] == "  1: lost.scenario.yaml:13  deliver: totem, until: 280s, result: all"
     assert lines[2].split() == ["switches.*.querier", "1"]
     assert lines[3].split() == ["on", "passed"]
     assert lines[4].split()[:4] == ["off", "failed:", "lost", "at"]
-    assert told.err == ""
+    assert result.err == ""
     assert not Path(".harness").exists()
 
 
 def test_every_variant_has_a_table_of_its_own(mcast: Mcast, file: str) -> None:
-    told = mcast("what-if", file, "--vary", "nodes.count=2..4")
+    result = mcast("what-if", file, "--vary", "nodes.count=2..4")
 
-    blocks = told.out.split("\n\n")
+    blocks = result.out.split("\n\n")
     assert [block.splitlines()[0] for block in blocks] == [
         "lost::as-shipped  3 combinations",
         "lost::source  3 combinations",
@@ -95,48 +95,48 @@ def test_csv_and_json(mcast: Mcast, file: str) -> None:
 
 
 def test_every_mistake_is_told_before_anything_is_predicted(mcast: Mcast, file: str) -> None:
-    told = mcast("what-if", file, "--vary", "switches.sw1.querier=maybe", "--vary", "nodes.m.count=2")
+    result = mcast("what-if", file, "--vary", "switches.sw1.querier=maybe", "--vary", "nodes.m.count=2")
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert told.out == ""
-    assert told.err.splitlines() == [
+    assert result.code is ExitCode.BAD_INPUT
+    assert result.out == ""
+    assert result.err.splitlines() == [
         '--vary switches.sw1.querier=maybe: write on, off, or settings in braces, not "maybe"',
         '--vary nodes.m.count=2: unknown path "nodes.m"; available paths: nodes.n',
     ]
 
 
 def test_a_setting_that_is_no_scenario_is_refused_in_its_row(mcast: Mcast, file: str) -> None:
-    told = mcast("what-if", f"{file}::as-shipped", "--vary", "duration=250s,280s")
+    result = mcast("what-if", f"{file}::as-shipped", "--vary", "duration=250s,280s")
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert told.out.splitlines()[3].split() == ["250s", "refused"]
-    assert told.err.startswith("refused:\nduration=250s: lost.scenario.yaml:13:")
+    assert result.code is ExitCode.BAD_INPUT
+    assert result.out.splitlines()[3].split() == ["250s", "refused"]
+    assert result.err.startswith("refused:\nduration=250s: lost.scenario.yaml:13:")
 
 
 def test_nothing_but_refusals_is_no_table(mcast: Mcast, file: str) -> None:
-    told = mcast("what-if", file, "--vary", "switches.sw1.profile=juniper-xe")
+    result = mcast("what-if", file, "--vary", "switches.sw1.profile=juniper-xe")
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert told.out == ""
-    assert told.err.splitlines() == [
+    assert result.code is ExitCode.BAD_INPUT
+    assert result.out == ""
+    assert result.err.splitlines() == [
         "refused:",
         '--vary switches.sw1.profile=juniper-xe: "juniper-xe" is no profile; did you mean "juniper-ex"?',
     ]
 
 
 def test_an_absurd_product_needs_all(mcast: Mcast, file: str) -> None:
-    told = mcast("what-if", file, "--vary", "seed=1..200", "--vary", "nodes.n.count=2..101")
+    result = mcast("what-if", file, "--vary", "seed=1..200", "--vary", "nodes.n.count=2..101")
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert "40000 combinations exceed the limit of 10000; use --all" in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert "40000 combinations exceed the limit of 10000; use --all" in result.err
 
 
 def test_all_lifts_the_limit(mcast: Mcast, file: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(what_if, "MOST_SETTINGS", 3)
-    asked = ("what-if", f"{file}::as-shipped", "--vary", "seed=1..4")
+    arguments = ("what-if", f"{file}::as-shipped", "--vary", "seed=1..4")
 
-    assert mcast(*asked).code is ExitCode.BAD_INPUT
-    assert mcast(*asked, "--all").code is ExitCode.PASSED
+    assert mcast(*arguments).code is ExitCode.BAD_INPUT
+    assert mcast(*arguments, "--all").code is ExitCode.PASSED
 
 
 @pytest.mark.parametrize(
@@ -149,10 +149,10 @@ def test_all_lifts_the_limit(mcast: Mcast, file: str, monkeypatch: pytest.Monkey
     ],
 )
 def test_wrong_usage_exits_4(mcast: Mcast, file: str, arguments: tuple[str, ...], words: str) -> None:
-    told = mcast("what-if", *arguments)
+    result = mcast("what-if", *arguments)
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert words in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert words in result.err
 
 
 def test_ctrl_c_tells_the_rows_that_there_are(
@@ -167,8 +167,8 @@ def test_ctrl_c_tells_the_rows_that_there_are(
 
     monkeypatch.setattr(what_if, "answers", interrupted)
 
-    told = mcast("what-if", file, "--vary", "seed=1..4")
+    result = mcast("what-if", file, "--vary", "seed=1..4")
 
-    assert told.code is ExitCode.INTERRUPTED
-    assert told.out.startswith("lost::as-shipped  1 combination\n")
-    assert told.err == "interrupted after 1 of 8 settings\n"
+    assert result.code is ExitCode.INTERRUPTED
+    assert result.out.startswith("lost::as-shipped  1 combination\n")
+    assert result.err == "interrupted after 1 of 8 settings\n"

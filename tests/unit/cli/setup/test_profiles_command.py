@@ -31,20 +31,20 @@ def using(scenario: Scenario, profile: str, *variants: str) -> Path:
 
 
 def test_the_table_has_a_line_for_each_profile(mcast: Mcast) -> None:
-    told = mcast("profiles")
+    result = mcast("profiles")
 
-    assert told.code is ExitCode.PASSED
-    lines = {line.split()[0]: line for line in told.out.split("\n\n")[0].splitlines()[1:]}
+    assert result.code is ExitCode.PASSED
+    lines = {line.split()[0]: line for line in result.out.split("\n\n")[0].splitlines()[1:]}
     assert tuple(lines) == profiles.names()
     strict = lines["ovs-strict"].removeprefix("ovs-strict").replace(profiles.load("ovs-strict").title, "")
     assert strict.split() == ["C", "on", "off", "router-ports", "never", "300", "s", "16", "7", "12"]
 
 
 def test_one_profile_has_every_value_with_its_source_and_its_doubts(mcast: Mcast) -> None:
-    told = mcast("profiles", "juniper-ex")
+    result = mcast("profiles", "juniper-ex")
 
-    assert told.code is ExitCode.PASSED
-    lines = {line.split()[0]: line.split()[1:] for line in told.out.splitlines() if line.startswith("  ")}
+    assert result.code is ExitCode.PASSED
+    lines = {line.split()[0]: line.split()[1:] for line in result.out.splitlines() if line.startswith("  ")}
     profile = profiles.load("juniper-ex")
     names = {
         origin.setting: origin.setting.removeprefix("querier_defaults.") for origin in profile.provenance
@@ -57,7 +57,7 @@ def test_one_profile_has_every_value_with_its_source_and_its_doubts(mcast: Mcast
     assert inherited == {names[setting] for setting in profile.inherited()}
     verified = {name for name, words in lines.items() if words[-1:] == ["verified"]} - marked
     assert verified == set(names.values()) - marked - inherited
-    assert "Proxmox VE wiki, Multicast notes" in told.out
+    assert "Proxmox VE wiki, Multicast notes" in result.out
 
 
 def test_a_profile_of_ones_own_begins_with_a_shipped_one(mcast: Mcast, scenario: Scenario) -> None:
@@ -73,23 +73,23 @@ def test_for_ever_is_said_in_words(mcast: Mcast) -> None:
 
 def test_json_of_all_and_of_one(mcast: Mcast) -> None:
     every = json.loads(mcast("profiles", "--json").out)
-    one = json.loads(mcast("profiles", "ovs", "--json").out)
+    single = json.loads(mcast("profiles", "ovs", "--json").out)
 
-    assert [each["name"] for each in every] == list(profiles.names())
-    assert one in every
-    assert one["settings"]["membership_interval"]["value"] == 300
-    assert one["settings"]["membership_interval"]["unit"] == "s"
-    assert one["settings"]["querier"] | {"source": ""} == {
+    assert [profile["name"] for profile in every] == list(profiles.names())
+    assert single in every
+    assert single["settings"]["membership_interval"]["value"] == 300
+    assert single["settings"]["membership_interval"]["unit"] == "s"
+    assert single["settings"]["querier"] | {"source": ""} == {
         "value": False, "unit": None, "source": "", "verified": True,
     }  # fmt: skip
 
 
 def test_an_unknown_name_exits_4_with_the_nearest(mcast: Mcast) -> None:
-    told = mcast("profiles", "juniper-xe")
+    result = mcast("profiles", "juniper-xe")
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert 'did you mean "juniper-ex"?' in told.err
-    assert not told.out
+    assert result.code is ExitCode.BAD_INPUT
+    assert 'did you mean "juniper-ex"?' in result.err
+    assert not result.out
 
 
 def test_a_file_of_ones_own_is_shown_with_its_mistakes(mcast: Mcast, scenario: Scenario) -> None:
@@ -98,11 +98,11 @@ def test_a_file_of_ones_own_is_shown_with_its_mistakes(mcast: Mcast, scenario: S
     assert mcast("profiles", f"./{file}").out.startswith("lab: Class B, no particular platform\n")
 
     own(CLASS_B.replace("value: flood,", "value: flod,"))
-    told = mcast("profiles", str(file))
+    result = mcast("profiles", str(file))
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert told.err.startswith("lab.profile.yaml:27:23: ")
-    assert 'did you mean "flood"?' in told.err
+    assert result.code is ExitCode.BAD_INPUT
+    assert result.err.startswith("lab.profile.yaml:27:23: ")
+    assert 'did you mean "flood"?' in result.err
 
 
 def test_a_scenario_uses_a_profile_in_a_file(mcast: Mcast, scenario: Scenario) -> None:
@@ -112,10 +112,10 @@ def test_a_scenario_uses_a_profile_in_a_file(mcast: Mcast, scenario: Scenario) -
     own(shorter)
     file = using(scenario, "./lab.profile.yaml")
 
-    told = mcast("check", str(file))
+    result = mcast("check", str(file))
 
-    assert told.code is ExitCode.PASSED
-    assert "profile lab.profile.yaml has unverified values: membership_interval" in told.err
+    assert result.code is ExitCode.PASSED
+    assert "profile lab.profile.yaml has unverified values: membership_interval" in result.err
     (plan,) = build_all(file)
     assert plan.switches[0].behaviour[Dialect.IGMP].membership_interval_s == 77
     assert plan.switches[0].profile == "./lab.profile.yaml"
@@ -134,17 +134,17 @@ def test_the_file_is_found_beside_the_scenario(
 
 def test_mistakes_in_the_file_are_told_once_and_alone(mcast: Mcast, scenario: Scenario) -> None:
     own(CLASS_B.replace("value: flood,", "value: flod,"))
-    told = mcast("check", str(using(scenario, "./lab.profile.yaml", "good", "lost")))
+    result = mcast("check", str(using(scenario, "./lab.profile.yaml", "good", "lost")))
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert [line.split(": ")[0] for line in told.err.splitlines()] == ["lab.profile.yaml:27:23"]
+    assert result.code is ExitCode.BAD_INPUT
+    assert [line.split(": ")[0] for line in result.err.splitlines()] == ["lab.profile.yaml:27:23"]
 
 
 def test_a_file_that_is_not_there_is_a_mistake_where_it_is_named(mcast: Mcast, scenario: Scenario) -> None:
-    told = mcast("check", str(using(scenario, "./lab.profile.yaml", "good", "lost")))
+    result = mcast("check", str(using(scenario, "./lab.profile.yaml", "good", "lost")))
 
-    assert told.code is ExitCode.BAD_INPUT
-    assert told.err == 'mine.scenario.yaml:7:20: there is no file "./lab.profile.yaml"\n'
+    assert result.code is ExitCode.BAD_INPUT
+    assert result.err == 'mine.scenario.yaml:7:20: there is no file "./lab.profile.yaml"\n'
 
 
 def test_a_run_is_judged_without_the_file(mcast: Mcast, scenario: Scenario) -> None:

@@ -92,6 +92,10 @@ def test_an_address_that_the_switch_has_already_is_not_set_again(tmp_path):
     assert old in text
     path.write_text(text.replace(old, new), encoding="utf-8")
     (variant,) = load(path).variants
-    (move,) = (one for one in moves(variant, build(variant)) if one.text == "a querier on sw1 in VLAN 44")
+    (move,) = (
+        candidate
+        for candidate in moves(variant, build(variant))
+        if candidate.text == "a querier on sw1 in VLAN 44"
+    )
     (part,) = lines_between(variant.scenario, changed(variant, (move,)).scenario)
     assert [step.lines for step in part.steps.steps] == [("set protocols igmp interface vlan.44",)]

@@ -76,7 +76,9 @@ def test_every_way_has_a_known_source_and_every_source_is_cited():
 
 def test_what_is_remembered_is_not_verified():
     wrong = [
-        (one.name, way.lines) for one, way in ways() if way.verified and way.source in {"remembered", "kin"}
+        (platform.name, way.lines)
+        for platform, way in ways()
+        if way.verified and way.source in {"remembered", "kin"}
     ]
     assert wrong == []
 
@@ -134,9 +136,13 @@ def test_what_is_emitted_is_imported_as_it_was(name, reader):
     without = at_ports | {
         reason.partition(":")[0].removeprefix("no command is known for ") for reason in made.without
     }
-    typed = {one: value for one, value in settings_of(written).items() if words(one, value) not in without}
-    assert {one: read_back.get(one) for one in typed} == typed, text
-    assert {"snooping", "querier"} <= {one.key for one in typed}
+    typed = {
+        setting: value
+        for setting, value in settings_of(written).items()
+        if words(setting, value) not in without
+    }
+    assert {setting: read_back.get(setting) for setting in typed} == typed, text
+    assert {"snooping", "querier"} <= {setting.key for setting in typed}
 
 
 @pytest.mark.parametrize(

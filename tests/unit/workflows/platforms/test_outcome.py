@@ -74,9 +74,9 @@ def test_pairs_that_fared_alike_are_told_once_by_the_first_to_change():
 @given(st.text(alphabet="#.", min_size=1, max_size=60))
 def test_intervals_alternate_and_lie_in_the_time_of_the_stream(text):
     found = intervals(text)
-    assert all(one.heard != other.heard for one, other in pairwise(found))
-    assert all(0 <= one.from_s < one.until_s <= len(text) for one in found)
-    assert all(one.until_s <= other.from_s for one, other in pairwise(found))
+    assert all(interval.heard != other.heard for interval, other in pairwise(found))
+    assert all(0 <= interval.from_s < interval.until_s <= len(text) for interval in found)
+    assert all(interval.until_s <= other.from_s for interval, other in pairwise(found))
 
 
 def test_intervals_apart_by_more_than_the_answer_time_are_told_apart():

@@ -31,7 +31,7 @@ def ran_(name, code=ExitCode.PASSED):
 
 def test_all_parts_are_one_result():
     merged = merge([record(2), record(1), record(3)])
-    assert [one.name for one in merged.ran] == ["a", "b", "c", "d"]
+    assert [run.name for run in merged.ran] == ["a", "b", "c", "d"]
     assert (merged.lost, merged.problems) == ((), ())
 
 
@@ -47,7 +47,7 @@ def test_a_missing_shard_is_named_with_what_it_had():
 
 def test_a_shard_that_ended_early_is_named_with_what_is_left():
     merged = merge([record(1, "a"), record(2), record(3)])
-    assert [one.name for one in merged.lost] == ["b"]
+    assert [run.name for run in merged.lost] == ["b"]
     assert merged.problems == (
         "shard 1/3 ended early and has no result for 1 scenario (b); run that job again",
     )
@@ -60,7 +60,7 @@ def test_of_a_shard_that_ran_twice_the_later_run_counts():
 
 def test_jobs_that_all_have_one_number_are_told_so():
     merged = merge([record(1, began="1"), record(1, began="2"), record(1, began="3")])
-    assert [one.name for one in merged.lost] == ["c", "d"]
+    assert [run.name for run in merged.lost] == ["c", "d"]
     assert merged.problems[-1] == "shard 1/3 ran 3 times; give each job a different shard number"
 
 
@@ -74,7 +74,7 @@ def test_a_scenario_that_only_some_have_chosen_is_named():
     """It was added between two shards."""
     later = (("a", "new"), ("b", "c"), ("d",))
     merged = merge([record(1), record(2), record(3, cut=later)])
-    assert [one.name for one in merged.lost] == ["new"]
+    assert [run.name for run in merged.lost] == ["new"]
     (problem,) = merged.problems
     assert (
         "(1/3 and 2/3 versus 3/3); 1 scenario (new) did not run; only some shards selected 1 scenario"
@@ -86,7 +86,7 @@ def test_a_scenario_that_only_some_have_chosen_is_named():
 def test_different_durations_lose_one_scenario_and_run_another_twice():
     other = (("c",), ("a", "b"), ("d",))
     merged = merge([record(1), record(2, cut=other), record(3)])
-    assert [one.name for one in merged.lost] == ["c"]
+    assert [run.name for run in merged.lost] == ["c"]
     (problem,) = merged.problems
     assert (
         "1 scenario (c) did not run; 2 scenarios (a, b) ran more than once; "
@@ -104,5 +104,5 @@ def test_two_selections_stand_side_by_side():
     """Such as one job for each backend, each of them in shards."""
     other = (("e",), ("f",))
     merged = merge([record(1), record(2), record(3), record(1, cut=other)])
-    assert [one.name for one in merged.lost] == ["f"]
+    assert [run.name for run in merged.lost] == ["f"]
     assert len(merged.problems) == 1

@@ -76,7 +76,7 @@ def test_json_has_everything_that_a_verdict_says(answered: Answered) -> None:
 
     assert found["vary"] == ["switches.*.querier", "traffic.totem.start"]
     (table,) = found["variants"]
-    assert [one["line"] for one in table["expectations"]] == [18, 19]
+    assert [expectation["line"] for expectation in table["expectations"]] == [18, 19]
     good, refused, bad, _ = table["rows"]
     assert good["setting"] == {"switches.*.querier": "on", "traffic.totem.start": "0s"}
     assert [cell["status"] for cell in good["outcomes"]] == ["passed", "passed"]
