@@ -43,14 +43,18 @@ def device_data(device: Device) -> _DATA:
         "static_groups": _static_groups(device),
         "mld": _mld(device.mld),
         "mtu": device.mtu,
-        "routed": [_routed(one) for one in device.routed.values()],
-        "ports": [_port(one, "port") for one in device.ports.values()],
-        "lags": [_port(one, "lag") for one in device.lags.values()],
-        "bridges": [_bridge(one) for one in device.bridges.values()],
+        "routed": [_routed(interface) for interface in device.routed.values()],
+        "ports": [_port(port, "port") for port in device.ports.values()],
+        "lags": [_port(lag, "lag") for lag in device.lags.values()],
+        "bridges": [_bridge(bridge) for bridge in device.bridges.values()],
         "vlan_ifs": [
-            _said({"if": one.name, "vlan": one.vlan, "over": one.over}) for one in device.vlan_ifs.values()
+            _without_empty({"if": interface.name, "vlan": interface.vlan, "over": interface.over})
+            for interface in device.vlan_ifs.values()
         ],
-        "tunnels": [_said({"tunnel": one.name, **_rest(one)}) for one in device.tunnels.values()],
+        "tunnels": [
+            _without_empty({"tunnel": tunnel.name, **_other_fields(tunnel)})
+            for tunnel in device.tunnels.values()
+        ],
         "cluster": None if device.cluster is None else _cluster(device.cluster),
     }
     return {key: value for key, value in found.items() if value not in ("", [], None) or key == "vlans"}
@@ -59,29 +63,29 @@ def device_data(device: Device) -> _DATA:
 def feature_data(feature: Feature) -> _DATA:
     """Return the global and per-VLAN state and settings of snooping or a querier."""
     found: _DATA = {"global": feature.state.value, **_settings(feature.settings)}
-    vlans = {vlan: _of_vlan(one) for vlan, one in sorted(feature.vlans.items())}
+    vlans = {vlan: _of_vlan(settings) for vlan, settings in sorted(feature.vlans.items())}
     if any(vlans.values()):
-        found["vlans"] = {vlan: one for vlan, one in vlans.items() if one}
+        found["vlans"] = {vlan: settings for vlan, settings in vlans.items() if settings}
     return found
 
 
 def _static_groups(groups: Groups) -> list[_DATA]:
     return [
-        _said({"group": one.group, "vlan": one.vlan, "ports": list(one.ports)})
-        for one in groups.static_groups
+        _without_empty({"group": entry.group, "vlan": entry.vlan, "ports": list(entry.ports)})
+        for entry in groups.static_groups
     ]
 
 
 def _mld(groups: Groups) -> _DATA | None:
     """Return the MLD settings, or None if there are none."""
     found: _DATA = {"snooping": feature_data(groups.snooping), "querier": feature_data(groups.querier)}
-    found = {name: one for name, one in found.items() if one != feature_data(Feature())}
+    found = {name: data for name, data in found.items() if data != feature_data(Feature())}
     return found | ({"static_groups": _static_groups(groups)} if groups.static_groups else {}) or None
 
 
 def _of_vlan(feature: Feature) -> object:
-    said = {} if feature.state is State.UNKNOWN else {"is": feature.state.value}
-    return feature.state.value if said and not feature.settings else {**said, **_settings(feature.settings)}
+    data = {} if feature.state is State.UNKNOWN else {"is": feature.state.value}
+    return feature.state.value if data and not feature.settings else {**data, **_settings(feature.settings)}
 
 
 def _settings(settings: Settings) -> _DATA:
@@ -90,7 +94,7 @@ def _settings(settings: Settings) -> _DATA:
 
 
 def _vlan(vlan: Vlan) -> _DATA:
-    return _said(
+    return _without_empty(
         {
             "id": vlan.number,
             "name": vlan.name,
@@ -102,60 +106,82 @@ def _vlan(vlan: Vlan) -> _DATA:
     )
 
 
-def _routed(one: Routed) -> _DATA:
-    first = {"if": one.name, "vlan": one.vlan, "address": one.address, "vrf": one.vrf, "down": one.is_down}
-    asks = {"querier": "enabled" if one.asks else "", "mld_querier": "enabled" if one.asks_mld else ""}
-    rest = {"mtu": one.mtu, "ip_mtu": one.ip_mtu, "pim": one.pim, **_settings(one.settings)}
-    return _said({**first, **rest, **asks, "to": one.description})
+def _routed(interface: Routed) -> _DATA:
+    first = {
+        "if": interface.name,
+        "vlan": interface.vlan,
+        "address": interface.address,
+        "vrf": interface.vrf,
+        "down": interface.is_down,
+    }
+    asks = {
+        "querier": "enabled" if interface.asks else "",
+        "mld_querier": "enabled" if interface.asks_mld else "",
+    }
+    rest = {
+        "mtu": interface.mtu,
+        "ip_mtu": interface.ip_mtu,
+        "pim": interface.pim,
+        **_settings(interface.settings),
+    }
+    return _without_empty({**first, **rest, **asks, "to": interface.description})
 
 
-def _port(one: Port, kind: str) -> _DATA:
-    members = ", ".join(one.members) or ("unknown" if one.lacks_members else "none")
-    of_lag = {"members": members, "mode": one.bundling or "unknown"}
-    mode = {"mode": one.mode} if kind == "port" else {**of_lag, "port_mode": one.mode}
-    return _said(
+def _port(port: Port, kind: str) -> _DATA:
+    members = ", ".join(port.members) or ("unknown" if port.lacks_members else "none")
+    of_lag = {"members": members, "mode": port.bundling or "unknown"}
+    mode = {"mode": port.mode} if kind == "port" else {**of_lag, "port_mode": port.mode}
+    return _without_empty(
         {
-            kind: one.name,
+            kind: port.name,
             **mode,
-            "vlan": one.vlan,
-            "native": one.native,
-            "allowed": one.allowed,
-            "mtu": one.mtu,
-            "down": one.is_down,
-            **({"lag": one.lag} if kind == "port" else {}),
-            **_settings(one.settings),
-            "to": one.description,
+            "vlan": port.vlan,
+            "native": port.native,
+            "allowed": port.allowed,
+            "mtu": port.mtu,
+            "down": port.is_down,
+            **({"lag": port.lag} if kind == "port" else {}),
+            **_settings(port.settings),
+            "to": port.description,
         }
     )
 
 
-def _bridge(one: Bridge) -> _DATA:
-    found: _DATA = {field.name: getattr(one, field.name) for field in fields(one)}
-    ports = ", ".join(one.ports) or ("unknown" if one.lacks_ports else "none")
+def _bridge(bridge: Bridge) -> _DATA:
+    found: _DATA = {field.name: getattr(bridge, field.name) for field in fields(bridge)}
+    ports = ", ".join(bridge.ports) or ("unknown" if bridge.lacks_ports else "none")
     named = {"bridge": found.pop("name"), **found, "ports": ports, "lacks_ports": False}
-    named |= {"snooping": one.snooping.value, "querier": one.querier.value}
+    named |= {"snooping": bridge.snooping.value, "querier": bridge.querier.value}
     del named["settings"]
-    named["port_options"] = {port: _settings(options) for port, options in one.port_options.items()}
-    return {**_said(named), **_settings(one.settings)}
+    named["port_options"] = {port: _settings(options) for port, options in bridge.port_options.items()}
+    return {**_without_empty(named), **_settings(bridge.settings)}
 
 
-def _cluster(one: Cluster) -> _DATA:
+def _cluster(cluster: Cluster) -> _DATA:
     rings = [
-        {"ring": ring.number, **_said({**_rest(ring), "group_by": "derived" if ring.is_derived else ""})}
-        for ring in one.rings
+        {
+            "ring": ring.number,
+            **_without_empty({**_other_fields(ring), "group_by": "derived" if ring.is_derived else ""}),
+        }
+        for ring in cluster.rings
     ]
-    nodes = [_said({"name": node.name, "id": node.number, **_rest(node)}) for node in one.nodes]
-    first = {"name": one.name, "transport": one.transport}
-    by = "file" if one.is_transport_set else "default"
-    settings = {key: value for key, value in _rest(one).items() if key not in {"rings", "nodes", *first}}
-    return _said({**first, "transport_by": by, "rings": rings, **settings, "nodes": nodes})
+    nodes = [
+        _without_empty({"name": node.name, "id": node.number, **_other_fields(node)})
+        for node in cluster.nodes
+    ]
+    first = {"name": cluster.name, "transport": cluster.transport}
+    by = "file" if cluster.is_transport_set else "default"
+    settings = {
+        key: value for key, value in _other_fields(cluster).items() if key not in {"rings", "nodes", *first}
+    }
+    return _without_empty({**first, "transport_by": by, "rings": rings, **settings, "nodes": nodes})
 
 
-def _rest(one: Tunnel | Ring | ClusterNode | Cluster) -> _DATA:
+def _other_fields(item: Tunnel | Ring | ClusterNode | Cluster) -> _DATA:
     """Return the fields that keep their names in the output."""
-    return {field.name: getattr(one, field.name) for field in fields(one) if field.name not in _NAMED}
+    return {field.name: getattr(item, field.name) for field in fields(item) if field.name not in _NAMED}
 
 
-def _said(found: _DATA) -> _DATA:
+def _without_empty(found: _DATA) -> _DATA:
     """Drop the entries whose value is empty or false."""
     return {key: value for key, value in found.items() if value not in ("", None, False, {}, [])}

@@ -23,7 +23,7 @@ from multicast_harness.ingest.outputs.read import Reading, Section
 
 _MIN_USED = 3
 """A text with fewer used lines is a fragment, or output that resembles a configuration."""
-_MOST_VLANS = 64
+_MAX_VLANS = 64
 _NO_HOSTS = frozenset({"trunk", "routed", "member"})
 _JUNOS_FRAGMENT = "show protocols igmp-snooping (Junos)"
 """An output format that also matches part of a complete Junos configuration."""
@@ -145,8 +145,8 @@ def _unchecked(found: Configuration, at: Place) -> Iterator[Gap]:
     """Yield the parts of a configuration that its facts leave out."""
     subject = _TOPOLOGY if found.device.cluster is None else _CLUSTER_SETTINGS
     yield Gap(kind=GapKind.NOT_CHECKED, reason=subject, at=at)
-    if found.platform.profile and (count := len(_vlans(found.device))) > _MOST_VLANS:
-        reason = f"only the first {_MOST_VLANS} of {count} VLANs were checked"
+    if found.platform.profile and (count := len(_vlans(found.device))) > _MAX_VLANS:
+        reason = f"only the first {_MAX_VLANS} of {count} VLANs were checked"
         yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=at)
 
 
@@ -160,7 +160,7 @@ def facts(found: Configuration) -> Iterator[Fact]:
         yield from host_facts(found)
         yield from cluster_facts(found)
         return
-    for vlan in islice(_vlans(found.device), _MOST_VLANS) if _vlans(found.device) else (None,):
+    for vlan in islice(_vlans(found.device), _MAX_VLANS) if _vlans(found.device) else (None,):
         if (snooping := _snooping(found, vlan)).on is not None:
             yield snooping
     yield from _trunks(found)
@@ -170,7 +170,7 @@ def _fragment_facts(found: Configuration) -> Iterator[Fact]:
     """Yield the facts of a few pasted lines. A querier that they do not mention may be set elsewhere."""
     device = found.device
     explicit = {State.ENABLED, State.DISABLED, State.WITHOUT_EFFECT}
-    vlans: list[int | None] = [*_vlans(device)[:_MOST_VLANS]]
+    vlans: list[int | None] = [*_vlans(device)[:_MAX_VLANS]]
     if not vlans or {device.snooping.state, device.querier.state} & explicit:
         vlans.insert(0, None)
     for vlan in vlans:
@@ -193,7 +193,7 @@ def _snooping(found: Configuration, vlan: int | None) -> Snooping:
         family=Family.IGMP,
         on=_in_vlan(device.snooping, vlan).is_on,
         vlan="" if vlan is None else str(vlan),
-        querier=_asks(device, vlan),
+        querier=_has_querier(device, vlan),
         query_interval_s=_interval_s(device, vlan),
         membership_s=_seconds(device.snooping, vlan, "membership_interval"),
         address=next(map(str, _addresses(device, vlan)), ""),
@@ -239,18 +239,25 @@ def _in_vlan(feature: Feature, vlan: int | None) -> State:
     return own.state if own is not None and is_set else feature.state
 
 
-def _asks(device: Device, vlan: int | None) -> bool | None:
+def _has_querier(device: Device, vlan: int | None) -> bool | None:
     """Return whether the snooping querier or a router interface sends queries in the VLAN."""
-    if any(one.asks for one in device.routed.values() if vlan is not None and one.vlan == vlan):
+    if any(
+        interface.asks for interface in device.routed.values() if vlan is not None and interface.vlan == vlan
+    ):
         return True
     return _in_vlan(device.querier, vlan).is_on
 
 
 def _interval_s(device: Device, vlan: int | None) -> float | None:
     """Return the configured query interval in the VLAN, or None if none is configured."""
-    for one in device.routed.values():
-        interval = one.settings.get("igmp_interval")
-        if vlan is not None and one.vlan == vlan and one.asks and isinstance(interval, int | float):
+    for interface in device.routed.values():
+        interval = interface.settings.get("igmp_interval")
+        if (
+            vlan is not None
+            and interface.vlan == vlan
+            and interface.asks
+            and isinstance(interval, int | float)
+        ):
             return float(interval)
     return _seconds(device.querier, vlan, "interval")
 
@@ -263,9 +270,14 @@ def _seconds(feature: Feature, vlan: int | None, name: str) -> float | None:
 
 def _addresses(device: Device, vlan: int | None) -> Iterator[IPv4Interface]:
     """Yield the switch's own addresses in the VLAN."""
-    for one in device.routed.values():
-        if vlan is not None and one.vlan == vlan and not one.is_down and one.address[:1].isdigit():
-            yield IPv4Interface(one.address)
+    for interface in device.routed.values():
+        if (
+            vlan is not None
+            and interface.vlan == vlan
+            and not interface.is_down
+            and interface.address[:1].isdigit()
+        ):
+            yield IPv4Interface(interface.address)
 
 
 def _place(found: Configuration, vlan: int | None) -> Place:

@@ -68,7 +68,7 @@ class Configuration:
 
 def recognise(text: str) -> Platform | None:
     """Return the platform that best matches a text, or None if none matches."""
-    best = max(PLATFORMS, key=lambda one: one.likeness(text))
+    best = max(PLATFORMS, key=lambda platform: platform.likeness(text))
     if best.likeness(text):
         return best
     return next(iter(PLATFORMS)) if _LIKE_CISCO.search(text) else None
@@ -108,7 +108,9 @@ def _read_parts(parts: Iterable[Sequence[Line]], source: str, platform: str) -> 
 
 def _read_lines(lines: Sequence[Line], source: str, platform: str) -> Configuration | None:
     plain = "\n".join(line.text for line in lines)
-    found = next((one for one in PLATFORMS if one.name == platform), None) or recognise(plain)
+    found = next((candidate for candidate in PLATFORMS if candidate.name == platform), None) or recognise(
+        plain
+    )
     if found is None:
         return None
     device = Device(platform=found.name, header=found.header, packet=found.packet)
@@ -126,7 +128,8 @@ def _read_lines(lines: Sequence[Line], source: str, platform: str) -> Configurat
 
 def _prompted(lines: Iterable[Line]) -> str:
     """Return the switch name from the first prompt with a known command, or an empty string."""
-    typed = (asked for line in lines if (asked := prompt(line.text)) is not None)
+    typed = (parsed for line in lines if (parsed := prompt(line.text)) is not None)
     return next(
-        (one.host for one in typed if _TYPED.match(one.command) and not UNNAMED.fullmatch(one.host)), ""
+        (entry.host for entry in typed if _TYPED.match(entry.command) and not UNNAMED.fullmatch(entry.host)),
+        "",
     )

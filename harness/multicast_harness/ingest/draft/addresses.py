@@ -15,8 +15,8 @@ from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft.model import DraftNode
 from multicast_harness.ingest.draft.uplinks import is_in
 
-_USUAL_PREFIX = 24
-_FIRST_GIVEN = 101
+_DEFAULT_PREFIX = 24
+_FIRST_ASSIGNED_HOST = 101
 """The first host number assigned in a large subnet. Administrators tend to allocate from both ends."""
 
 
@@ -26,22 +26,27 @@ def subnet_of(found: Sequence[Configuration], vlan: int | None, nodes: Iterable[
     Raises ScenarioError if a node's address is invalid.
     """
     nodes = [_checked(address, found) for address in nodes if address]
-    for one in found:
-        for routed in one.device.routed.values():
+    for configuration in found:
+        for routed in configuration.device.routed.values():
             if vlan is not None and routed.vlan == vlan and _is_valid(routed.address):
                 return str(IPv4Interface(routed.address).network)
     address = next(iter(nodes), "") or next(_queriers(found, vlan), "")
-    for one in found:
-        for written in _written(one.device):
+    for configuration in found:
+        for written in _written(configuration.device):
             if address and is_in(address, written):
                 return str(IPv4Interface(written).network)
-    return str(IPv4Interface(f"{address}/{_USUAL_PREFIX}").network) if address else ""
+    return str(IPv4Interface(f"{address}/{_DEFAULT_PREFIX}").network) if address else ""
 
 
 def of_switches(devices: Mapping[str, Device], vlan: int | None, subnet: str) -> frozenset[str]:
     """Return the switch addresses in the VLAN, omitting shared addresses such as those of gateways."""
-    routed = [one for device in devices.values() for one in device.routed.values() if one.vlan == vlan]
-    found = Counter(one.address.partition("/")[0] for one in routed)
+    routed = [
+        interface
+        for device in devices.values()
+        for interface in device.routed.values()
+        if interface.vlan == vlan
+    ]
+    found = Counter(interface.address.partition("/")[0] for interface in routed)
     return frozenset(address for address, count in found.items() if count == 1 and is_in(address, subnet))
 
 
@@ -52,7 +57,9 @@ def with_addresses(
     if not subnet:
         return tuple(nodes)
     taken = {node.address for node in nodes}
-    taken.update(written.partition("/")[0] for one in found for written in _written(one.device))
+    taken.update(
+        written.partition("/")[0] for configuration in found for written in _written(configuration.device)
+    )
     taken.update(_queriers(found, vlan))
     free = (address for address in _hosts(IPv4Network(subnet)) if address not in taken)
     return tuple(
@@ -87,16 +94,16 @@ def _checked(address: str, found: Sequence[Configuration]) -> str:
 
 
 def _written(device: Device) -> Iterator[str]:
-    of_routed = (one.address for one in device.routed.values())
-    for address in (*of_routed, *(one.address for one in device.bridges.values())):
+    of_routed = (interface.address for interface in device.routed.values())
+    for address in (*of_routed, *(bridge.address for bridge in device.bridges.values())):
         if _is_valid(address):
             yield address
 
 
 def _queriers(found: Sequence[Configuration], vlan: int | None) -> Iterator[str]:
     """Yield the source addresses of the switch queriers in a VLAN."""
-    for one in found:
-        querier = one.device.querier
+    for configuration in found:
+        querier = configuration.device.querier
         for feature in (querier, *(of for number, of in querier.vlans.items() if number == vlan)):
             address = str(feature.settings.get("address", ""))
             if _is_valid(address) and not IPv4Interface(address).ip.is_unspecified:
@@ -110,7 +117,7 @@ def _hosts(network: IPv4Network) -> Iterator[str]:
     """
     first = int(network.network_address)
     count = network.num_addresses - 1
-    begins = _FIRST_GIVEN if count > 2 * _FIRST_GIVEN else 1
+    begins = _FIRST_ASSIGNED_HOST if count > 2 * _FIRST_ASSIGNED_HOST else 1
     ends = max(begins, count * 3 // 4)
     numbers = chain(range(begins, ends), range(1, begins), range(ends, count))
     return (str(IPv4Address(first + number)) for number in numbers)

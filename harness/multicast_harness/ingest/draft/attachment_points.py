@@ -36,16 +36,16 @@ def places(
     """Return a node's switch ports, matched by name and address. Neighbour tables take precedence."""
     found: dict[tuple[str, str], Place] = {}
     groups: set[tuple[str, str]] = set()
-    for one in _seen(devices, cables, vlan, names[0] or names[1]):
-        port = one.port or one.lag
-        key = one.switch, one.why if port is None else port.name
+    for place in _seen(devices, cables, vlan, names[0] or names[1]):
+        port = place.port or place.lag
+        key = place.switch, place.why if port is None else port.name
         other = found.get(key)  # both ends may list the same link, with different port names
-        found[key] = one if other is None else replace(other, said=f"{other.said} {one.said}")
-        groups |= {(one.switch, one.lag.name)} if one.lag is not None else set()
-    for one in _described(devices, cables, vlan, names):
-        port = one.port or one.lag
-        if port is not None and (one.switch, port.name) not in groups:
-            found.setdefault((one.switch, port.name), one)
+        found[key] = place if other is None else replace(other, said=f"{other.said} {place.said}")
+        groups |= {(place.switch, place.lag.name)} if place.lag is not None else set()
+    for place in _described(devices, cables, vlan, names):
+        port = place.port or place.lag
+        if port is not None and (place.switch, port.name) not in groups:
+            found.setdefault((place.switch, port.name), place)
     return tuple(found.values())
 
 
@@ -87,10 +87,10 @@ def said(switch: str, port: Port) -> str:
 
 
 def _seen(devices: Mapping[str, Device], cables: Cabling, vlan: int | None, name: str) -> Iterator[Place]:
-    for one in cables.cables:
-        if one.there.name == name:
-            device, port = devices[one.here.name], one.here.port
-            yield _place(device, one.here.name, port, vlan, one.why, one.there.interface)
+    for link in cables.cables:
+        if link.there.name == name:
+            device, port = devices[link.here.name], link.here.port
+            yield _place(device, link.here.name, port, vlan, link.why, link.there.interface)
 
 
 def _described(

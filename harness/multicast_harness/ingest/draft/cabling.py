@@ -41,7 +41,7 @@ class Cabling:
     def at(self, switch: str, port: Port) -> tuple[str, ...]:
         """Return the devices connected to a port or to another member of its LAG."""
         names = {port.name, port.lag, *port.members} - {""}
-        ends = ((one.here, one.there) for one in self.cables)
+        ends = ((link.here, link.there) for link in self.cables)
         return tuple(
             other.name
             for pair in ends
@@ -60,8 +60,8 @@ def cabling(
 ) -> Cabling:
     """Return the links that involve any of these switches. ``nodes`` maps node names to addresses."""
     known = (*devices, *nodes)
-    found = (_cable(devices, one, nodes) for one in neighbours)
-    return Cabling(cables=tuple(one for one in found if one is not None), known=frozenset(known))
+    found = (_cable(devices, neighbour, nodes) for neighbour in neighbours)
+    return Cabling(cables=tuple(link for link in found if link is not None), known=frozenset(known))
 
 
 def unclaimed(devices: Mapping[str, Device], neighbours: Sequence[Neighbour]) -> Iterator[str]:
@@ -72,25 +72,27 @@ def unclaimed(devices: Mapping[str, Device], neighbours: Sequence[Neighbour]) ->
 
 def unclaimed_sources(devices: Mapping[str, Device], neighbours: Sequence[Neighbour]) -> Iterator[str]:
     """Yield each file whose neighbour table cannot be attributed to a device."""
-    sources = dict.fromkeys(one.source for one in neighbours if not one.host)
+    sources = dict.fromkeys(neighbour.source for neighbour in neighbours if not neighbour.host)
     for source in sources:
         if not whose("", source, devices) and not any(
-            called(one.name, devices) for one in neighbours if one.source == source
+            called(neighbour.name, devices) for neighbour in neighbours if neighbour.source == source
         ):
             yield source
 
 
-def _cable(devices: Mapping[str, Device], one: Neighbour, nodes: Mapping[str, str]) -> Cable | None:
+def _cable(devices: Mapping[str, Device], neighbour: Neighbour, nodes: Mapping[str, str]) -> Cable | None:
     known = (*devices, *nodes)
-    here = whose(one.host, one.source, known) or name_of(one.host.partition(".")[0])
-    by_address = (name for name, address in nodes.items() if one.address and address == one.address)
-    there = called(one.name, known, is_cut=one.is_cut) or next(by_address, "")
-    there = there or name_of(one.name.partition("(")[0].partition(".")[0])
+    here = whose(neighbour.host, neighbour.source, known) or name_of(neighbour.host.partition(".")[0])
+    by_address = (
+        name for name, address in nodes.items() if neighbour.address and address == neighbour.address
+    )
+    there = called(neighbour.name, known, is_cut=neighbour.is_cut) or next(by_address, "")
+    there = there or name_of(neighbour.name.partition("(")[0].partition(".")[0])
     if not here or not there or here == there:
         return None
-    why = f"{here} {one.port}".rstrip() + f": neighbour {there} ({one.source}:{one.line})"
-    ends = _end(devices, here, one.port), _end(devices, there, one.far_port)
-    ports = ((here, one.port), (there, one.far_port))
+    why = f"{here} {neighbour.port}".rstrip() + f": neighbour {there} ({neighbour.source}:{neighbour.line})"
+    ends = _end(devices, here, neighbour.port), _end(devices, there, neighbour.far_port)
+    ports = ((here, neighbour.port), (there, neighbour.far_port))
     if any(name in devices and is_of_management(port) for name, port in ports):
         return None
     if here not in devices:

@@ -52,8 +52,8 @@ class Evidence:
     def of(self, host: str) -> Evidence:
         """Return a copy in which entries without a host are attributed to ``host``."""
         return Evidence(
-            neighbours=[replace(one, host=one.host or host) for one in self.neighbours],
-            rules=[replace(one, host=one.host or host) for one in self.rules],
+            neighbours=[replace(neighbour, host=neighbour.host or host) for neighbour in self.neighbours],
+            rules=[replace(rules, host=rules.host or host) for rules in self.rules],
         )
 
     def add(self, other: Evidence) -> None:

@@ -91,7 +91,7 @@ def _convert(
                 result.assumptions.extend(unusable)
             elif owner:
                 owned[owner].append(table)
-            elif _deciding(table.tool, table.text, "", set()):
+            elif _relevant_rules(table.tool, table.text, "", set()):
                 reason = "these rules belong to no known node and are ignored; name the file after its node"
                 result.assumptions.append(table.assume(_NOT_MODELLED, reason))
     for node in nodes:
@@ -133,7 +133,9 @@ def _distinct(found: Sequence[Table], result: _Result) -> list[Table]:
         original = latest.get(("iptables", table.name.removeprefix("ip "))) if table.tool == "nft" else None
         if original is None or not _MADE_BY_IPTABLES.search(table.text):
             distinct.append(table)
-        elif _deciding("nft", table.text, "", set()) and not _deciding("iptables", original.text, "", set()):
+        elif _relevant_rules("nft", table.text, "", set()) and not _relevant_rules(
+            "iptables", original.text, "", set()
+        ):
             reason = "this table is ignored as a copy of the iptables output, but its rules differ"
             result.assumptions.append(table.assume(AssumptionKind.GUESS, reason))
     return distinct
@@ -146,9 +148,9 @@ def _with_tables(node: DraftNode, own: Sequence[Table], interface: str, result: 
     open_names: set[str] = set()
     for table in own:
         names: set[str] = set()
-        if text := _deciding(table.tool, table.text, interface, names):
+        if text := _relevant_rules(table.tool, table.text, interface, names):
             kept.setdefault(table.tool, []).append(text)
-            result.assumptions.extend(_of_kept(table, names, knows_interface=bool(interface)))
+            result.assumptions.extend(_kept_table_assumptions(table, names, knows_interface=bool(interface)))
             open_names |= names
         else:
             omitted.append(table)
@@ -157,7 +159,7 @@ def _with_tables(node: DraftNode, own: Sequence[Table], interface: str, result: 
             rewriting = table.matching(_REWRITES) if not text else []
             result.assumptions.extend(table.assume(_NOT_MODELLED, reason, index) for index in rewriting)
     for table in omitted:
-        result.assumptions.extend(_of_omitted(table, node, has_filter=bool(kept)))
+        result.assumptions.extend(_omitted_table_assumptions(table, node, has_filter=bool(kept)))
     firewall = {tool: _IDLE_WITH_SET.sub("", "\n".join(texts)) for tool, texts in kept.items()}
     for text in firewall.values():
         sets = (match["name"] for match in _SET.finditer(text))
@@ -174,7 +176,9 @@ def _with_tables(node: DraftNode, own: Sequence[Table], interface: str, result: 
     return replace(node, firewall=firewall)
 
 
-def _of_kept(table: Table, open_names: Collection[str], *, knows_interface: bool) -> Iterator[Assumption]:
+def _kept_table_assumptions(
+    table: Table, open_names: Collection[str], *, knows_interface: bool
+) -> Iterator[Assumption]:
     if _ruleset(table.tool, table.text) is None:
         yield table.assume(AssumptionKind.NOT_PARSED, "this table could not be parsed")
     for index in table.matching(_SET.pattern):
@@ -189,7 +193,7 @@ def _of_kept(table: Table, open_names: Collection[str], *, knows_interface: bool
         yield table.assume(AssumptionKind.GUESS, reason, *indexes[:1])
 
 
-def _of_omitted(table: Table, node: DraftNode, *, has_filter: bool) -> Iterator[Assumption]:
+def _omitted_table_assumptions(table: Table, node: DraftNode, *, has_filter: bool) -> Iterator[Assumption]:
     if table.tool == "ip6tables" or table.name.startswith("ip6 "):
         may_use_ipv6 = node.has_made_up_address or not node.address
         if may_use_ipv6 and (indexes := table.matching(r"(?i)\b(?:drop|reject)\b")):
@@ -212,14 +216,14 @@ def _forwarding(table: Table) -> Iterator[Assumption]:
         text = re.sub(r"\b(?:PREROUTING|INPUT|OUTPUT|POSTROUTING)\b", r"UNUSED-\g<0>", table.text)
         text = re.sub(r"(?<![\w-])FORWARD(?![\w-])", "INPUT", text)
     indexes = table.matching(r"^:FORWARD |^-A FORWARD |hook forward")
-    if indexes and _deciding(table.tool, text, "", set()):
+    if indexes and _relevant_rules(table.tool, text, "", set()):
         reason = (
             "forward rules are not modelled; with br_netfilter they also filter frames that cross the bridge"
         )
         yield table.assume(_NOT_MODELLED, reason, indexes[0])
 
 
-def _deciding(tool: str, table: str, interface: str, open_names: set[str]) -> str:
+def _relevant_rules(tool: str, table: str, interface: str, open_names: set[str]) -> str:
     """Return a table in scenario form, or an empty string if it cannot affect multicast.
 
     If the host's ``interface`` is unknown, any interface in the rules may be the cluster interface. Their
@@ -232,7 +236,7 @@ def _deciding(tool: str, table: str, interface: str, open_names: set[str]) -> st
         return table if _can_matter(tool, table) else ""
     judged = table
     for name in named:
-        judged = _with(judged, name, INTERFACE)
+        judged = _replace_interface(judged, name, INTERFACE)
     if not _can_matter(tool, judged):
         return ""
     open_names |= named - {INTERFACE}
@@ -268,13 +272,13 @@ def _interfaces(ruleset: Ruleset) -> Iterator[str]:
 def _renamed(text: str, interface: str, named: set[str]) -> str:
     """Rename the cluster interface to the scenario's interface name, and rename any conflicting interface."""
     if interface != INTERFACE:
-        text = _with(text, INTERFACE, _OTHER)
+        text = _replace_interface(text, INTERFACE, _OTHER)
     for name in named:
         if name == interface or (name.endswith("*") and interface.startswith(name[:-1])):
-            text = _with(text, name, INTERFACE)
+            text = _replace_interface(text, name, INTERFACE)
     return text
 
 
-def _with(text: str, name: str, other: str) -> str:
+def _replace_interface(text: str, name: str, other: str) -> str:
     written = re.escape(name[:-1]) + r"[+*]" if name.endswith("*") else re.escape(name)
     return re.sub(rf"(?<![\w.@-]){written}(?![\w.@+*-])", other, text)

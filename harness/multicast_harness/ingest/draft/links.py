@@ -31,7 +31,7 @@ def links(devices: Mapping[str, Device], vlan: int | None, cables: Cabling) -> I
     for end in cable_ends(devices, cables):
         found.setdefault(frozenset((end.switch, end.other)), []).append(end)
     for ends in found.values():
-        yield _drawn(devices, ends, vlan)
+        yield _draft_link(devices, ends, vlan)
     joined = frozenset().union(*found)
     for here, there in pairwise(devices):
         if here not in joined or there not in joined:
@@ -48,7 +48,7 @@ def remarks(devices: Mapping[str, Device], vlan: int | None, cables: Cabling) ->
     yield from dict.fromkeys(found)
 
 
-def _drawn(devices: Mapping[str, Device], ends: Sequence[CableEnd], vlan: int | None) -> DraftLink:
+def _draft_link(devices: Mapping[str, Device], ends: Sequence[CableEnd], vlan: int | None) -> DraftLink:
     """Return the link between two switches. If an end lacks the VLAN, use another VLAN that both carry."""
     passing = [end for end in ends if _passes(devices, end, vlan)]
     first = next(iter(passing), ends[0])
@@ -56,7 +56,7 @@ def _drawn(devices: Mapping[str, Device], ends: Sequence[CableEnd], vlan: int | 
     lacking = {
         end.switch: f"{end.port.name} on {end.switch}"
         for end in reversed(ends)
-        if end.port is not None and end.switch not in {one.switch for one in passing}
+        if end.port is not None and end.switch not in {passing_end.switch for passing_end in passing}
     }
     mtu = of_cable(devices, between, [(end.switch, end.port) for end in ends])
     if not lacking:
@@ -68,7 +68,7 @@ def _drawn(devices: Mapping[str, Device], ends: Sequence[CableEnd], vlan: int | 
 
 def _carried(devices: Mapping[str, Device], ends: Sequence[CableEnd]) -> tuple[int, ...]:
     """Return one VLAN to represent those that a trunk carries, or nothing if its ends share no VLAN."""
-    named = [{*devices[one].vlans, *devices[one].named} for one in (ends[0].switch, ends[0].other)]
+    named = [{*devices[name].vlans, *devices[name].named} for name in (ends[0].switch, ends[0].other)]
     for numbers in (set.intersection(*named), set.union(*named)):
         for number in sorted(numbers):
             if all(_passes(devices, end, number) for end in ends):
@@ -78,11 +78,11 @@ def _carried(devices: Mapping[str, Device], ends: Sequence[CableEnd]) -> tuple[i
 
 def cable_ends(devices: Mapping[str, Device], cables: Cabling) -> Iterator[CableEnd]:
     """Yield the link ends from neighbour tables, then those from descriptions that no table contradicts."""
-    for one in cables.cables:
-        if one.there.name in devices:
-            for here, there in ((one.here, one.there), (one.there, one.here)):
+    for link in cables.cables:
+        if link.there.name in devices:
+            for here, there in ((link.here, link.there), (link.there, link.here)):
                 port = _group(devices[here.name], here.port)
-                yield CableEnd(switch=here.name, other=there.name, port=port, why=one.why)
+                yield CableEnd(switch=here.name, other=there.name, port=port, why=link.why)
     for switch, device in devices.items():
         for port in (*device.lags.values(), *device.ports.values()):
             for other in devices:

@@ -21,9 +21,9 @@ def with_mtus(
     for node in nodes:
         way = ways[node.name]
         cables = spots[node.name] if node.bond else spots[node.name][:1]
-        ports = [(one.switch, one.port or one.lag) for one in cables]
-        own = _own(way) if way is not None else None
-        yield replace(node, mtu=own if own != USUAL_MTU else None, port_mtu=_least(devices, ports))
+        ports = [(place.switch, place.port or place.lag) for place in cables]
+        own = _node_mtu(way) if way is not None else None
+        yield replace(node, mtu=own if own != USUAL_MTU else None, port_mtu=_smallest_mtu(devices, ports))
 
 
 def of_switch(device: Device, nodes: Sequence[DraftNode]) -> int | None:
@@ -40,7 +40,7 @@ def of_cable(
     devices: Mapping[str, Device], between: tuple[str, str], ports: Sequence[tuple[str, Port | None]]
 ) -> tuple[int, int] | None:
     """Return the MTUs of both ends of a link between switches, or None if both use the switch default."""
-    here, there = (_least(devices, [one for one in ports if one[0] == name]) for name in between)
+    here, there = (_smallest_mtu(devices, [end for end in ports if end[0] == name]) for name in between)
     if here is None and there is None:
         return None
     return here or devices[between[0]].longest_packet(), there or devices[between[1]].longest_packet()
@@ -60,14 +60,14 @@ def remarks(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> It
             )
 
 
-def _least(devices: Mapping[str, Device], ports: Sequence[tuple[str, Port | None]]) -> int | None:
+def _smallest_mtu(devices: Mapping[str, Device], ports: Sequence[tuple[str, Port | None]]) -> int | None:
     """Return the smallest MTU of the ports, or None if they all use the default of their switch."""
     sizes = {devices[name].longest_packet(port) for name, port in ports if port is not None}
     usual = {devices[name].longest_packet() for name, port in ports if port is not None}
     return min(sizes) if sizes != usual else None
 
 
-def _own(way: Uplink) -> int | None:
+def _node_mtu(way: Uplink) -> int | None:
     """Return the MTU of the interface with the node's address, or else of the first lower one with an MTU."""
     names = (way.interface, way.bridge.name if way.bridge is not None else "", way.port)
     return next((size for name in names if (size := _of(way.host.device, name)) is not None), None)
@@ -80,4 +80,6 @@ def _of(device: Device, name: str) -> int | None:
         size = bridge.settings.get("mtu")
         return size if isinstance(size, int) else None
     found = (device.routed.get(name), device.lags.get(name), device.ports.get(name))
-    return next((one.mtu for one in found if one is not None and one.mtu is not None), None)
+    return next(
+        (interface.mtu for interface in found if interface is not None and interface.mtu is not None), None
+    )

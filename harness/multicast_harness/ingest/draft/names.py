@@ -11,8 +11,8 @@ from multicast_harness.ingest.configs.base.model import Device, Port
 _NOT_IN_NAMES = re.compile(r"[^A-Za-z0-9.-]+")
 _ASSIGNMENT = re.compile(r"[=:]")
 _PORT = re.compile(r"^(?P<kind>[A-Za-z-]*?)[ -]?(?P<number>\d[\d/.:]*?)(?:(?<=/\d)\.0|(?<=/\d\d)\.0)?$")
-_OF_MANAGEMENT = re.compile(r"(?:re\d:)?(?:mgmt|ma\d|management|me\d|fxp\d|vme|em\d|oob)", re.IGNORECASE)
-_ANYBODY = re.compile(r"switch|router|localhost|console|", re.IGNORECASE)
+_MANAGEMENT_PORT = re.compile(r"(?:re\d:)?(?:mgmt|ma\d|management|me\d|fxp\d|vme|em\d|oob)", re.IGNORECASE)
+_DEFAULT_HOST_NAME = re.compile(r"switch|router|localhost|console|", re.IGNORECASE)
 """Matches the default prompt names of devices that have no host name."""
 
 
@@ -42,12 +42,12 @@ def called(text: str, known: Iterable[str], *, is_cut: bool = False) -> str:
     If ``is_cut`` is true, the text may be only a prefix of the name.
     """
     written = name_of(text.partition("(")[0]).lower()
-    names = {name_of(one).lower(): one for one in known}
+    names = {name_of(name).lower(): name for name in known}
     if not written or written in names:
         return names.get(written, "")
     found = [
-        one
-        for name, one in names.items()
+        original
+        for name, original in names.items()
         if name == written.partition(".")[0]
         or written == name.partition(".")[0]
         or (is_cut and (name.startswith(written) or written.startswith(f"{name}.")))
@@ -57,13 +57,13 @@ def called(text: str, known: Iterable[str], *, is_cut: bool = False) -> str:
 
 def whose(host: str, source: str, known: Iterable[str]) -> str:
     """Return the device that produced an output, from its prompt or the longest match in its file name."""
-    if not _ANYBODY.fullmatch(host):
+    if not _DEFAULT_HOST_NAME.fullmatch(host):
         return called(host, known)
     file = file_of(source)
     found = [
-        one
-        for one in known
-        if re.search(rf"(?<![^\W_]){re.escape(one)}(?![^\W_])", file, re.IGNORECASE) is not None
+        name
+        for name in known
+        if re.search(rf"(?<![^\W_]){re.escape(name)}(?![^\W_])", file, re.IGNORECASE) is not None
     ]
     return max(found, key=len, default="")
 
@@ -78,9 +78,9 @@ def port_called(device: Device, text: str) -> Port | None:
         return None
     numbered: list[Port] = []
     for name, port in every.items():
-        one = _PORT.match(name)
-        if one is not None and one["number"] == wanted["number"]:
-            kinds = sorted((one["kind"].lower(), wanted["kind"].lower()), key=len)
+        match = _PORT.match(name)
+        if match is not None and match["number"] == wanted["number"]:
+            kinds = sorted((match["kind"].lower(), wanted["kind"].lower()), key=len)
             if kinds[1].startswith(kinds[0]):
                 return port
             numbered.append(port)
@@ -90,7 +90,7 @@ def port_called(device: Device, text: str) -> Port | None:
 
 def is_of_management(port: str) -> bool:
     """Return whether a port is a management port, whose neighbours are on a different network."""
-    return _OF_MANAGEMENT.match(port.replace(" ", "")) is not None
+    return _MANAGEMENT_PORT.match(port.replace(" ", "")) is not None
 
 
 def listed(names: Sequence[str]) -> str:

@@ -37,10 +37,10 @@ BEGINS = re.compile(
 )
 """The headings of these tables, and the first line of RouterOS's ``print detail``."""
 _RULE = re.compile(r"[-=+ ]*-[-=+ ]*")
-_OF_ADDRESS = re.compile(r"address4?=(?P<address>\d+(?:\.\d+){3})")
+_ADDRESS = re.compile(r"address4?=(?P<address>\d+(?:\.\d+){3})")
 _FAR = re.compile(r'interface-name="(?P<far>[^"]+)"')
 _PORT = re.compile(r"(?:[A-Za-z][\w.-]*?[ /-]?)?[\dA-Za-z]*\d[\d/.:]*|Trk\d+")
-_ASKEW = 4
+_MAX_MISALIGNMENT = 4
 _CUT = re.compile(r" ?\.{3}$")
 
 
@@ -69,7 +69,9 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
             break
         used.add(line.number)
         length = at
-    neighbours = [one for line, cells in found if (one := _neighbour(cells, host, source, line)) is not None]
+    neighbours = [
+        neighbour for line, cells in found if (neighbour := _neighbour(cells, host, source, line)) is not None
+    ]
     return Reading(length=length, used=frozenset(used), neighbours=neighbours)
 
 
@@ -78,7 +80,7 @@ def _columns(heading: str) -> list[tuple[str, int]]:
     found: list[tuple[str, int]] = []
     for match in _TITLE.finditer(heading):
         key = match.lastgroup or "other"
-        is_taken = key in {one for one, _ in found}
+        is_taken = key in {column for column, _ in found}
         found.append(("other" if is_taken else key, match.start()))
     return found
 
@@ -103,7 +105,7 @@ def _cells(starts: Sequence[tuple[str, int]], text: str) -> dict[str, str]:
 
 def _edge(text: str, start: int) -> int:
     """Return the start of a cell, which may be slightly to the left of its title."""
-    before = text[max(0, start - _ASKEW) : start]
+    before = text[max(0, start - _MAX_MISALIGNMENT) : start]
     is_within = (
         before.strip() and not before.endswith(" ") and " " in before and text[start : start + 1].strip()
     )
@@ -138,7 +140,7 @@ def _details(lines: Sequence[Line], first: int, host: str, source: str) -> Readi
         text = " ".join(line.text.strip() for line in lines[at:end])
         if (row := _DETAIL.match(text)) is None or not row["name"]:
             continue
-        address, far = _OF_ADDRESS.search(text), _FAR.search(text)
+        address, far = _ADDRESS.search(text), _FAR.search(text)
         found.append(
             Neighbour(
                 host=host,

@@ -27,7 +27,7 @@ _FIRST = re.compile(
     r"|LLDP neighbor-information of port |(?:Local Interface )?[A-Za-z]+ ?[\d/.:]+ has \d+ neighbor)"
 )
 """Matches lines that always start a new entry."""
-_OF_PORT_ALONE = re.compile(
+_PORT_HEADING = re.compile(
     r"^\s*(?:Interface (?P<arista>\S+) detected \d+ LLDP neighbors"
     r"|LLDP neighbor-information of port \d+ ?\[(?P<comware>[^\]]+)\]"
     r"|(?:Local Interface )?(?P<others>[A-Za-z]+ ?[\d/.:]+) has \d+ neighbor)"
@@ -41,7 +41,7 @@ _CDP_PORTS = re.compile(
 _ENDS = re.compile(r"^Total (?:cdp )?entries displayed", re.IGNORECASE)
 _TABLE = re.compile(r"^ *(?:LOCAL-PORT +CHASSIS|Port +Device ID +\|)")
 """Matches the Aruba and HP summary tables, which have the same heading as the detailed output."""
-_SAYS = re.compile(
+_FIELD = re.compile(
     r"^\s*(?:[-+] )?(?:Remote |Neighbor )?(?P<key>[A-Za-z][\w -]{0,40}?)(?: \([^)]{1,30}\))?\s*:"
     r"\s*(?P<value>\S.{0,200})$"
 )
@@ -70,7 +70,7 @@ _KEYS = {
     **dict.fromkeys(("chassis id", "chassis-id"), "chassis"),
 }
 _CHASSIS = "chassis id"
-_OF_PORT = re.compile(r"^(?:ifname|ifalias|local|port) (?=\S)")
+_PORT_PREFIX = re.compile(r"^(?:ifname|ifalias|local|port) (?=\S)")
 """Matches the prefix that lldpctl prints before a port name."""
 MAC = re.compile(
     r"(?:mac )?(?:[\da-f]{2}[ :-]){5}[\da-f]{2}|(?:[\da-f]{4}[.-]){2}[\da-f]{4}|[\da-f]{6}-[\da-f]{6}",
@@ -97,23 +97,23 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
             records.append({})
         elif _NEXT.match(text) and "chassis" in records[-1]:
             records.append({"port": records[-1]["port"]} if "port" in records[-1] else {})
-        for key, value in _told(text):
+        for key, value in _fields(text):
             if key == "chassis" and key in records[-1]:
                 records.append({})
             if key not in records[-1]:
                 records[-1][key] = value, line.number
                 used.add(line.number)
-    found = [one for record in records if (one := _neighbour(record, host, source)) is not None]
+    found = [neighbour for record in records if (neighbour := _neighbour(record, host, source)) is not None]
     return Reading(length=length, used=frozenset(used), neighbours=found)
 
 
-def _told(text: str) -> Sequence[tuple[str, str]]:
+def _fields(text: str) -> Sequence[tuple[str, str]]:
     """Return the neighbour fields in a line as pairs of key and value."""
     if (ports := _CDP_PORTS.match(text)) is not None:
         return ("port", ports["port"]), ("far", ports["far"])
-    if (port := _OF_PORT_ALONE.match(text)) is not None:
+    if (port := _PORT_HEADING.match(text)) is not None:
         return (("port", next(filter(None, port.groups()))),)
-    says = _SAYS.match(text)
+    says = _FIELD.match(text)
     key = _KEYS.get(says["key"].lower()) if says is not None else None
     if says is None or key is None:
         return ()
@@ -121,7 +121,7 @@ def _told(text: str) -> Sequence[tuple[str, str]]:
     if key == "port":
         value = value.partition(",")[0]
     if key == "far":
-        value = _OF_PORT.sub("", value)
+        value = _PORT_PREFIX.sub("", value)
     is_none = _NOTHING.fullmatch(value) or (key == "far" and MAC.fullmatch(value))
     if is_none or (key == "address" and not _IPV4.fullmatch(value)):
         return ()
@@ -130,8 +130,8 @@ def _told(text: str) -> Sequence[tuple[str, str]]:
 
 def _neighbour(record: dict[str, tuple[str, int]], host: str, source: str) -> Neighbour | None:
     """Convert a record to a neighbour. Return None if it has neither a name nor an address."""
-    who = record.get("name") or record.get("address")
-    if who is None:
+    identity = record.get("name") or record.get("address")
+    if identity is None:
         return None
     values = {key: value for key, (value, _) in record.items()}
     far, described = values.get("far", ""), values.get("described", "")
@@ -144,5 +144,5 @@ def _neighbour(record: dict[str, tuple[str, int]], host: str, source: str) -> Ne
         far_port=far,
         address=values.get("address", ""),
         source=source,
-        line=who[1],
+        line=identity[1],
     )

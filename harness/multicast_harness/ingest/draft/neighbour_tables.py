@@ -15,17 +15,19 @@ from multicast_harness.ingest.outputs.base.text import Line
 _CISCO = re.compile(r"^ ?Device[ -]ID +(?P<port>Local Int\w+) +H\S+")
 _ARISTA = re.compile(r"^ ?Port +Neighbor Device ID +Neighbor Port ID")
 _JUNOS = re.compile(r"^ ?Local Interface +(?P<parent>Parent Interface +)?Chassis Id +Port info")
-BEGINS = re.compile("|".join(re.sub(r"\?P<\w+>", "?:", one.pattern) for one in (_CISCO, _ARISTA, _JUNOS)))
+BEGINS = re.compile(
+    "|".join(re.sub(r"\?P<\w+>", "?:", heading.pattern) for heading in (_CISCO, _ARISTA, _JUNOS))
+)
 """The headings of these tables."""
 
 _PORT = r"[A-Za-z][A-Za-z-]{0,30} ?\d[\d/.:]{0,20}"
 _CISCO_ROW = re.compile(rf"^(?P<name>\S.{{0,90}}?)?\s+(?P<port>{_PORT})\s+\d+(?:\s+(?P<rest>\S.*))?$")
-_GOES_ON = re.compile(rf"^\s*{_PORT}\s+\d+(?:\s|$)")
+_CONTINUED_ROW = re.compile(rf"^\s*{_PORT}\s+\d+(?:\s|$)")
 """Matches a row whose name is on the previous line."""
 _LAST_PORT = re.compile(rf"(?:^|\s)(?P<port>{_PORT}|\S+)$")
 _ARISTA_ROW = re.compile(r"^ ?(?P<port>[A-Za-z]+\d[\d/.]*)\s+(?P<name>\S+)\s+(?P<far>\S.{0,80}?)(?:\s+\d+)?$")
 _RULE = re.compile(r"^[- ]*$")
-_LONGEST = 400
+_MAX_LENGTH = 400
 
 
 def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
@@ -36,12 +38,12 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
     used = {lines[first].number}
     length, alone = 1, ""
     for at, line in enumerate(onward(lines, first + 1), start=2):
-        text = line.text if len(line.text) <= _LONGEST else ""
+        text = line.text if len(line.text) <= _MAX_LENGTH else ""
         if _RULE.match(text):
             continue
-        told = row(f"{alone} {text.lstrip()}" if alone and _GOES_ON.match(text) else text)
-        if told is not None:
-            name, port, far, is_cut = told
+        fields = row(f"{alone} {text.lstrip()}" if alone and _CONTINUED_ROW.match(text) else text)
+        if fields is not None:
+            name, port, far, is_cut = fields
             used |= {line.number, *((line.number - 1,) if alone else ())}
             found.append(
                 Neighbour(

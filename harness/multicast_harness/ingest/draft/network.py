@@ -58,8 +58,8 @@ def draft(
     """
     evidence = evidence or Evidence()
     switches = named_switches(found)
-    devices = {name: one.device for name, one in switches.items()}
-    hosts = [one for one in found if is_host(one)]
+    devices = {name: switch.device for name, switch in switches.items()}
+    hosts = [configuration for configuration in found if is_host(configuration)]
     known = known_nodes(hosts, cluster)
     cables = cabling(devices, evidence.neighbours, known)
     number, why = (
@@ -68,9 +68,9 @@ def draft(
     number = number if devices else None
     named = named_nodes(devices, hosts, cluster, number, cables)
     subnet = subnet_of(found, number, map(address_of, named))
-    ways = {name_in(one): uplink(hosts, one[0], address_of(one), subnet) for one in named}
+    ways = {name_in(node): uplink(hosts, node[0], address_of(node), subnet) for node in named}
     subnet = subnet or subnet_of(found, number, (way.address for way in ways.values() if way is not None))
-    spots = {name_in(one): places(devices, cables, number, one) for one in named}
+    spots = {name_in(node): places(devices, cables, number, node) for node in named}
     free = free_ports(devices, number, cables, sum(not spot for spot in spots.values())) or (_ONLY_SWITCH,)
     plugged, about_cables = plugged_in(named, ways, spots, free, number, subnet)
     plugged = tuple(mtus.with_mtus(plugged, ways, spots, devices))
@@ -117,10 +117,10 @@ def draft(
             *(
                 DraftSwitch(
                     name=name,
-                    title=one.platform.title,
-                    settings=_settings(one, number, vlans, own, nodes, there.get(name, NOBODY)),
+                    title=switch.platform.title,
+                    settings=_settings(switch, number, vlans, own, nodes, there.get(name, NOBODY)),
                 )
-                for name, one in switches.items()
+                for name, switch in switches.items()
             ),
             *(() if switches else (_unknown(nodes),)),
             *(bridge for _, bridge, _ in placed if bridge is not None),
@@ -156,7 +156,7 @@ def _unknown(nodes: Sequence[DraftNode]) -> DraftSwitch:
 
 
 def _settings(
-    one: Configuration,
+    switch: Configuration,
     vlan: int | None,
     vlans: set[int | None],
     own: frozenset[str],
@@ -168,19 +168,21 @@ def _settings(
     ``own`` are the addresses that the switch may be given. ``there`` maps its ports to the devices connected
     in the cluster's VLAN.
     """
-    found: dict[str, Written] = {"profile": one.platform.profile}
-    if (mtu := mtus.of_switch(one.device, nodes)) is not None:
+    found: dict[str, Written] = {"profile": switch.platform.profile}
+    if (mtu := mtus.of_switch(switch.device, nodes)) is not None:
         found["mtu"] = mtu
     if vlan is None:
-        return found | of_vlan(one.device, None, there)
+        return found | of_vlan(switch.device, None, there)
     numbers = sorted(number for number in vlans if number is not None)
     return found | {
         "vlans": {
             str(number): {
-                **_name(one, number),
+                **_name(switch, number),
                 **{
                     key: value
-                    for key, value in of_vlan(one.device, number, there if number == vlan else NOBODY).items()
+                    for key, value in of_vlan(
+                        switch.device, number, there if number == vlan else NOBODY
+                    ).items()
                     if key != "address" or value in own
                 },
             }
@@ -189,7 +191,7 @@ def _settings(
     }
 
 
-def _name(one: Configuration, vlan: int) -> dict[str, Written]:
+def _name(switch: Configuration, vlan: int) -> dict[str, Written]:
     """Return the name setting of a VLAN if the platform's commands refer to VLANs by name."""
-    declared = one.device.vlans.get(vlan)
-    return {"name": declared.name} if one.platform.names_vlans and declared and declared.name else {}
+    declared = switch.device.vlans.get(vlan)
+    return {"name": declared.name} if switch.platform.names_vlans and declared and declared.name else {}

@@ -29,7 +29,7 @@ def known_nodes(hosts: Sequence[Configuration], cluster: ClusterConfig | None) -
     """Return the names and addresses of the cluster nodes, or else of the hosts, for matching link ends."""
     if cluster is not None and cluster.nodes:
         return {node.name or node.address: node.address for node in cluster.nodes}
-    return {names[0]: "" for one in hosts if (names := names_of(one))}
+    return {names[0]: "" for host in hosts if (names := names_of(host))}
 
 
 def named_nodes(
@@ -44,11 +44,11 @@ def named_nodes(
         return tuple((node.name, node.address) for node in cluster.nodes)
     found = dict.fromkeys(_at_access_ports(devices, vlan, cables))
     known = {name.lower() for name in found}
-    for one in hosts:
-        names = names_of(one)
+    for host in hosts:
+        names = names_of(host)
         if names and known.isdisjoint(map(str.lower, names)):
             found[name_of(names[0])] = None
-    return tuple((name, "") for name in found or (f"n{one + 1}" for one in range(_GUESSED_NODES)))
+    return tuple((name, "") for name in found or (f"n{index + 1}" for index in range(_GUESSED_NODES)))
 
 
 def plugged_in(
@@ -68,8 +68,8 @@ def plugged_in(
     remarks: dict[str, None] = {}
     as_one: dict[tuple[str, ...], list[str]] = {}
     turn = 0
-    for one in named:
-        name = name_in(one)
+    for identity in named:
+        name = name_in(identity)
         way = ways[name]
         every = [with_tags(place, way, vlan) for place in spots[name]]
         at = [place for place in every if place.vlan == vlan] or every
@@ -80,7 +80,7 @@ def plugged_in(
             name=name,
             on=at[0].switch if at else others[0],
             vlan=at[0].vlan if at else vlan,
-            address=address_of(one) or own,
+            address=address_of(identity) or own,
             why=at[0].why if at else "",
         )
         if (bonded := bond(name, way, at, tuple(dict.fromkeys(others)))) is not None:
@@ -92,10 +92,10 @@ def plugged_in(
         astray = [place for place in every if place.vlan != vlan and (at is every or is_of_bond(place, way))]
         remarks |= dict.fromkeys(without(place, name, vlan) for place in astray if place.port or place.lag)
         found.append(node)
-    return tuple(found), (*remarks, *_as_one(as_one))
+    return tuple(found), (*remarks, *_multi_chassis_remarks(as_one))
 
 
-def _as_one(found: Mapping[tuple[str, ...], Sequence[str]]) -> Iterator[str]:
+def _multi_chassis_remarks(found: Mapping[tuple[str, ...], Sequence[str]]) -> Iterator[str]:
     """Yield a remark for the nodes whose bonds require several switches to act as one."""
     for switches, names in found.items():
         if switches:
@@ -145,8 +145,14 @@ def _at_access_ports(devices: Mapping[str, Device], vlan: int | None, cables: Ca
             if port.vlan != vlan:
                 continue
             members = [device.ports[name] for name in port.members if name in device.ports]
-            said = next((one.description for one in (port, *members) if one.description), "")
-            described = name_of(said.split()[0]) if said.strip() and not SPARE.match(said) else ""
+            description = next(
+                (candidate.description for candidate in (port, *members) if candidate.description), ""
+            )
+            described = (
+                name_of(description.split()[0])
+                if description.strip() and not SPARE.match(description)
+                else ""
+            )
             yield from (
                 name for name in cables.at(switch, port) or (described,) if name and name not in devices
             )

@@ -22,7 +22,7 @@ from multicast_harness.ingest.draft.evidence import Evidence, Reading
 from multicast_harness.ingest.outputs.base.text import Line, prompt
 
 _READERS = (neighbour_tables, neighbour_columns, neighbour_details, rule_texts, rule_listings, _rule_sources)
-_ANY = re.compile("|".join(f"(?:{one.BEGINS.pattern})" for one in _READERS), re.MULTILINE)
+_ANY = re.compile("|".join(f"(?:{reader.BEGINS.pattern})" for reader in _READERS), re.MULTILINE)
 _LEGEND = re.compile(
     r"^\s*(?:Capability codes:|\([A-Z]\) [A-Z]\w+.*\([A-Z]\) |[A-Za-z] - [A-Z][\w -]+,"
     r"|-{20,}$|LLDP (?:neighbors:|Remote Devices? Information)|Last table change time|Number of table \S+ +:"
@@ -58,10 +58,12 @@ def outputs(lines: Sequence[Line], source: str) -> Outputs:
 
 def _readings(lines: Sequence[Line], source: str) -> Iterator[tuple[Sequence[Line], Reading]]:
     """Yield the lines of each output together with its parsed contents."""
-    for host, part in _answers(lines):
+    for host, part in _command_outputs(lines):
         at = 0
         while at < len(part):
-            reader = next((one for one in _READERS if one.BEGINS.match(part[at].text)), None)
+            reader = next(
+                (candidate for candidate in _READERS if candidate.BEGINS.match(part[at].text)), None
+            )
             if reader is None:
                 at += 1
                 continue
@@ -71,12 +73,12 @@ def _readings(lines: Sequence[Line], source: str) -> Iterator[tuple[Sequence[Lin
             at += length
 
 
-def _answers(lines: Sequence[Line]) -> Iterator[tuple[str, Sequence[Line]]]:
+def _command_outputs(lines: Sequence[Line]) -> Iterator[tuple[str, Sequence[Line]]]:
     """Yield the lines between prompts, each group with the host from the most recent prompt."""
     host, first = "", 0
     for at, line in enumerate(lines):
-        asked = prompt(line.text)
-        if asked is not None:
+        typed = prompt(line.text)
+        if typed is not None:
             yield host, lines[first:at]
-            host, first = asked.host or host, at + 1
+            host, first = typed.host or host, at + 1
     yield host, lines[first:]

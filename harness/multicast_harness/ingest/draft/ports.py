@@ -33,7 +33,7 @@ def vlan_of_host(device: Device, port: Port, vlan: int | None) -> int | None:
     if vlan is None or port.native == vlan or carries(device, port, vlan):
         return vlan if vlan is not None else port.native
     named = sorted({*device.vlans, *device.named})
-    return port.native or next((one for one in named if carries(device, port, one)), DEFAULT_VLAN)
+    return port.native or next((number for number in named if carries(device, port, number)), DEFAULT_VLAN)
 
 
 def carries(device: Device, port: Port, vlan: int | None) -> bool:

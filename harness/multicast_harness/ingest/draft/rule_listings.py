@@ -26,7 +26,7 @@ _RULES = re.compile(r"^-[PNA] \S+")
 _LISTED = re.compile(
     r"^(?:Chain |\s*(?:num +)?(?:pkts +bytes +)?target +prot |.* (?:all|tcp|udp|icmp|igmp|\d+) )"
 )
-_NOT_KNOWN = re.compile(r" -m other ")
+_UNKNOWN_MATCH = re.compile(r" -m other ")
 _NOT_SENT = re.compile(r"(?<! !) -p (?:tcp|icmp|6|1) ")
 _HIDDEN = "-m interface-not-shown"
 _TABLES = (
@@ -34,7 +34,7 @@ _TABLES = (
     ("raw", {"PREROUTING", "OUTPUT"}),
 )
 """The built-in chains of each table. The mangle table has all five, and filter has three."""
-_MOST_OF_FILTER = 3
+_FILTER_CHAIN_COUNT = 3
 
 
 def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
@@ -64,7 +64,7 @@ def _listing_assumptions(
     can_drop = any(re.search(r"\b(?:DROP|REJECT)\b", line.text) for line in lines)
     for line in lines:
         rule = converted.get(line.number)
-        if rule is None or (_NOT_KNOWN.search(rule) and not _NOT_SENT.search(rule)):
+        if rule is None or (_UNKNOWN_MATCH.search(rule) and not _NOT_SENT.search(rule)):
             reason = "this rule was not understood and is left out; use the output of iptables-save"
             yield Assumption(kind=AssumptionKind.NOT_PARSED, file=source, line=line.number, reason=reason)
         elif rule == "#" and can_drop and "pkts" not in line.text:
@@ -76,16 +76,16 @@ def _listing_assumptions(
 def _saved(rules: Sequence[Line], first: int) -> Iterator[Line]:
     """Yield the lines of ``iptables-save`` for those of ``iptables -S``, which begin at line ``first``."""
     policies = {words[1] for rule in rules if (words := rule.text.split())[0] == "-P"}
-    several = "mangle" if len(policies) > _MOST_OF_FILTER else "filter"
+    several = "mangle" if len(policies) > _FILTER_CHAIN_COUNT else "filter"
     yield Line(
         number=first, text=f"*{next((name for name, chains in _TABLES if chains == policies), several)}"
     )
     for rule in sorted(rules, key=lambda rule: rule.text.startswith("-A")):
-        what, chain, *rest = rule.text.split()
-        if what == "-A" and _NOT_KNOWN.search(rule.text):
+        option, chain, *rest = rule.text.split()
+        if option == "-A" and _UNKNOWN_MATCH.search(rule.text):
             yield replace(rule, text=f"{UNSUPPORTED_RULE} {rule.text}")
-        elif what == "-A":
+        elif option == "-A":
             yield replace(rule, text=rule.text.replace(_HIDDEN, "-i lo"))
         else:
-            yield replace(rule, text=f":{chain} {rest[0] if what == '-P' and rest else '-'}")
+            yield replace(rule, text=f":{chain} {rest[0] if option == '-P' and rest else '-'}")
     yield Line(number=first, text="COMMIT")

@@ -35,10 +35,10 @@ def neighbours(
     found: dict[str, dict[str, str]] = {}
     for node, name in nodes:
         places = spots[node.name] if node.bond else spots[node.name][:1]
-        for one in places if node.vlan == vlan else ():
-            if one.switch in ends_of(node):
-                _enter(found, one.switch, (one.port, one.lag), name)
-    lacking = {frozenset(one.between) for one in links if one.vlans is not None and vlan not in one.vlans}
+        for place in places if node.vlan == vlan else ():
+            if place.switch in ends_of(node):
+                _enter(found, place.switch, (place.port, place.lag), name)
+    lacking = {frozenset(link.between) for link in links if link.vlans is not None and vlan not in link.vlans}
     for end in ends:
         if end.port is not None and frozenset((end.switch, end.other)) not in lacking:
             _enter(found, end.switch, (end.port,), end.other)
@@ -55,10 +55,10 @@ def at_ports(device: Device, groups: Groups, vlan: int | None, there: Neighbours
         if names := _called(device, listed(text) or text.split(", "), there):
             found[key] = names
     entered: dict[str, tuple[str, ...]] = {}
-    for one in groups.static_groups:
-        names = _called(device, one.ports, there) if one.vlan in {vlan, None} else ()
-        if names and is_group(one.group):
-            group = one.group.lower()
+    for entry in groups.static_groups:
+        names = _called(device, entry.ports, there) if entry.vlan in {vlan, None} else ()
+        if names and is_group(entry.group):
+            group = entry.group.lower()
             entered[group] = tuple(dict.fromkeys((*entered.get(group, ()), *names)))
     return found | ({_GROUPS: entered} if entered else {})
 

@@ -26,9 +26,12 @@ _SECONDS = {
     "other_querier_interval": "other_querier_interval",
 }
 _COUNTS = {"startup_count": "startup_count", "robustness": "robustness", "version": "version"}
-_OF_SNOOPING = {"membership_interval": "membership_interval", "router_port_interval": "router_port_interval"}
-_OF_CHANGES = ("on_topology_change", "topology_change_queries")
-_OF_ROUTERS = {"igmp_interval": "query_interval", "igmp_max_response": "max_response"}
+_SNOOPING_SETTINGS = {
+    "membership_interval": "membership_interval",
+    "router_port_interval": "router_port_interval",
+}
+_TOPOLOGY_CHANGE_SETTINGS = ("on_topology_change", "topology_change_queries")
+_ROUTER_SETTINGS = {"igmp_interval": "query_interval", "igmp_max_response": "max_response"}
 _READ_BY_VERSION = frozenset({"comware", "comware-5", "huawei"})
 """Platforms on which the snooping version is the newest protocol version that the switch parses."""
 
@@ -39,7 +42,7 @@ def of_vlan(device: Device, vlan: int | None, there: Neighbours = NOBODY) -> dic
     ``there`` maps the ports to the devices connected in that VLAN.
     """
     found = _snooping(device, vlan) | at_ports(device, device, vlan, there)
-    version = _together(device.snooping, vlan).settings.get("version")
+    version = _effective_settings(device.snooping, vlan).settings.get("version")
     if version is not None and device.platform in _READ_BY_VERSION:
         found["newest_version"] = version
     querier = _querier(device, vlan)
@@ -56,17 +59,19 @@ def of_vlan(device: Device, vlan: int | None, there: Neighbours = NOBODY) -> dic
 def _snooping(groups: Groups, vlan: int | None) -> dict[str, Written]:
     """Return the explicit IGMP or MLD snooping settings."""
     found: dict[str, Written] = {}
-    snooping = _together(groups.snooping, vlan)
+    snooping = _effective_settings(groups.snooping, vlan)
     if snooping.state in {State.ENABLED, State.DISABLED}:
         found["snooping"] = snooping.state is State.ENABLED
     if (fast := snooping.settings.get("fast_leave")) is not None:
         found["fast_leave"] = bool(fast)
-    found |= _settings(snooping.settings, _OF_SNOOPING)
+    found |= _settings(snooping.settings, _SNOOPING_SETTINGS)
     if (unknown := _unregistered(snooping.settings)) is not None:
         found["unregistered"] = unknown
     if (suppression := snooping.settings.get("report_suppression")) is not None:
         found["report_suppression"] = bool(suppression)
-    found |= {name: snooping.settings[name] for name in _OF_CHANGES if name in snooping.settings}
+    found |= {
+        name: snooping.settings[name] for name in _TOPOLOGY_CHANGE_SETTINGS if name in snooping.settings
+    }
     if (lookup := snooping.settings.get("lookup")) in {"ip", "mac"}:
         found["lookup"] = str(lookup)
     return found
@@ -83,19 +88,19 @@ def _unregistered(settings: Settings) -> str | None:
 
 def _querier(device: Device, vlan: int | None) -> Written | None:
     """Return the settings of the router interface that queries in the VLAN, or of the snooping querier."""
-    own = _together(device.querier, vlan)
+    own = _effective_settings(device.querier, vlan)
     svi, address = _interface(device, vlan), _address(device, vlan)
     if svi is not None and svi.asks:
-        asked: dict[str, Written] = {"address": address} if address else {}
+        querier: dict[str, Written] = {"address": address} if address else {}
         if "igmp_version" in svi.settings:
-            asked["version"] = svi.settings["igmp_version"]
-        return asked | _settings(svi.settings, _OF_ROUTERS) or True
+            querier["version"] = svi.settings["igmp_version"]
+        return querier | _settings(svi.settings, _ROUTER_SETTINGS) or True
     return _own_querier(own, str(own.settings.get("address", address)))
 
 
 def _mld_querier(device: Device, vlan: int | None) -> Written | None:
     """Like ``_querier``, but for MLD, whose queriers use link-local addresses and are off by default."""
-    svi, own = _interface(device, vlan), _together(device.mld.querier, vlan)
+    svi, own = _interface(device, vlan), _effective_settings(device.mld.querier, vlan)
     if svi is not None and svi.asks_mld:
         return True
     address = str(own.settings.get("address", ""))
@@ -114,7 +119,10 @@ def _own_querier(own: Feature, address: str) -> Written | None:
 
 def _interface(device: Device, vlan: int | None) -> Routed | None:
     """Return the layer 3 interface of the switch in a VLAN."""
-    return next((one for one in device.routed.values() if vlan is not None and one.vlan == vlan), None)
+    return next(
+        (interface for interface in device.routed.values() if vlan is not None and interface.vlan == vlan),
+        None,
+    )
 
 
 def _address(device: Device, vlan: int | None) -> str:
@@ -130,7 +138,7 @@ def _seconds(value: Value) -> str:
     return f"{value}s"
 
 
-def _together(feature: Feature, vlan: int | None) -> Feature:
+def _effective_settings(feature: Feature, vlan: int | None) -> Feature:
     """Return the effective settings in a VLAN.
 
     VLAN settings override global ones, except that a globally disabled feature is off in every VLAN.

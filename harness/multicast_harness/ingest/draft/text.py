@@ -16,7 +16,7 @@ _NUMBER = re.compile(r"[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?|0[xo][\da-f]+|\.in
 _WHOLE_NUMBER = re.compile(r"0|[1-9][0-9]{0,9}")
 _VLAN = re.compile(r"\.\d+$")
 _TRAFFIC = "totem"
-_FAILS = "300s"
+_FAILOVER_AT = "300s"
 _SPEED = 100
 _BRIDGE = "linux-bridge"
 _OF_HOSTS = frozenset({_BRIDGE, "ovs"})
@@ -51,7 +51,7 @@ def _lines(draft: Draft, max_speed: int) -> Iterator[str]:
     if draft.vlan is not None:
         yield f"# The cluster VLAN is {draft.vlan} ({draft.why_vlan}). Use --vlan to select a different VLAN."
     yield from (f"# {remark}" for remark in draft.remarks)
-    has_bridges = any(one.settings["profile"] == _BRIDGE for one in draft.switches)
+    has_bridges = any(switch.settings["profile"] == _BRIDGE for switch in draft.switches)
     yield f"speed: {min(max_speed, _SPEED_OF_BRIDGES if has_bridges else _SPEED)}"
     yield "duration: 600s"
     yield from _network(draft)
@@ -78,7 +78,7 @@ def _network(draft: Draft) -> Iterator[str]:
     yield from _links(draft.links)
 
 
-_GUESSED_CABLES = "guessed: check which switches the bond members are connected to"
+_GUESSED_BOND = "guessed: check which switches the bond members are connected to"
 SWITCHES = "  switches:  # imported from the configurations; updated when you run mcast import again"
 
 
@@ -87,7 +87,7 @@ def switch_lines(switch: DraftSwitch) -> Iterator[str]:
     yield f"    {_key(switch.name)}:  # {switch.title}"
     yield from (f"      {key}: {_flow(value)}" for key, value in switch.settings.items())
     if switch.bond:
-        yield f"      bond: {_flow(switch.bond)}  # {switch.why or _GUESSED_CABLES}"
+        yield f"      bond: {_flow(switch.bond)}  # {switch.why or _GUESSED_BOND}"
 
 
 def _nodes(nodes: tuple[DraftNode, ...]) -> Iterator[str]:
@@ -146,16 +146,16 @@ def _link_data(link: DraftLink) -> Written:
 
 
 def _traffic(draft: Draft) -> Iterator[str]:
-    step = tuple(_change_over(draft))
+    step = tuple(_failover_step(draft))
     yield "traffic:"
     if not draft.cluster:
         yield f"  {_TRAFFIC}: {{group: 239.192.3.20}}"
         yield from step
         yield "expect:"
-        until = f"until: {_FAILS}, " if step else ""
+        until = f"until: {_FAILOVER_AT}, " if step else ""
         yield f"  - {{deliver: {_TRAFFIC}, {until}result: all}}"
         if step:
-            yield f"  - {{heals: {_TRAFFIC}, after: {_FAILS}, within: 5s}}"
+            yield f"  - {{heals: {_TRAFFIC}, after: {_FAILOVER_AT}, within: 5s}}"
         return
     yield "  ring:"
     yield "    corosync: all"
@@ -167,7 +167,7 @@ def _traffic(draft: Draft) -> Iterator[str]:
     yield "  - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}"
 
 
-def _change_over(draft: Draft) -> Iterator[str]:
+def _failover_step(draft: Draft) -> Iterator[str]:
     """Yield a failover step for the first bond that spans several switches, which it should survive."""
     bonds = [(switch.name, switch.bond) for switch in draft.switches]
     bonds += [(node.name, node.bond) for node in draft.nodes]
@@ -179,7 +179,7 @@ def _change_over(draft: Draft) -> Iterator[str]:
             if ends.count(carries) == 1:
                 yield "timeline:"
                 why = "the bond should fail over to its other link"
-                yield f"  - {{at: {_FAILS}, link_down: {_flow((name, carries))}}}  # {why}"
+                yield f"  - {{at: {_FAILOVER_AT}, link_down: {_flow((name, carries))}}}  # {why}"
                 return
 
 
@@ -200,5 +200,5 @@ def _flow(value: Written | None) -> str:
         is_plain = _PLAIN.fullmatch(value) and value.lower() not in _WORDS and not _NUMBER.fullmatch(value)
         return value if is_plain else _UNPRINTABLE.sub("?", json.dumps(value, ensure_ascii=False))
     if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{_key(key)}: {_flow(one)}" for key, one in value.items()) + "}"
+        return "{" + ", ".join(f"{_key(key)}: {_flow(item)}" for key, item in value.items()) + "}"
     return "[" + ", ".join(map(_flow, value)) + "]"

@@ -206,8 +206,8 @@ def _node_vlans(before: str) -> set[int]:
 def _fitted(switch: DraftSwitch, network: Data) -> DraftSwitch:
     """Return a switch without the settings that conflict with the nodes and links of the scenario."""
     was = mapping(network.get("switches")).get(switch.name)
-    switch = _without_addresses(switch, mapping(was), _held(network))
-    return replace(switch, settings=only_of(switch.settings, _plugged_in(network, switch.name)))
+    switch = _without_addresses(switch, mapping(was), _node_addresses(network))
+    return replace(switch, settings=only_of(switch.settings, _connected_devices(network, switch.name)))
 
 
 def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
@@ -239,12 +239,12 @@ def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
 def missing(before: str, draft: Draft) -> Iterator[str]:
     """Yield scenario lines for the nodes and links that are new since the file was written."""
     network = _network(before)
-    nodes = [one for one in draft.nodes if one.why and not speaks_of(before, one.name)]
+    nodes = [node for node in draft.nodes if node.why and not speaks_of(before, node.name)]
     if nodes:
         yield "  nodes:"
         yield from (line for node in nodes for line in node_lines(node))
     known = mapping(network.get("switches"))
-    links = [one for one in draft.links if not known.keys() >= set(one.between)]
+    links = [link for link in draft.links if not known.keys() >= set(link.between)]
     if links:
         yield "  links:"
         yield from map(link_line, links)
@@ -260,13 +260,13 @@ def vlans_in(before: str) -> frozenset[int]:
     return frozenset(found)
 
 
-def _held(network: Data) -> frozenset[str] | None:
+def _node_addresses(network: Data) -> frozenset[str] | None:
     """Return the addresses of a scenario's nodes, or None if some nodes get theirs automatically."""
     addresses = [str(node.get("address", "")) for node in compare.nodes_of(network).values()]
     return None if "" in addresses else frozenset(addresses)
 
 
-def _plugged_in(network: Data, switch: str) -> frozenset[str]:
+def _connected_devices(network: Data, switch: str) -> frozenset[str]:
     """Return the devices that a scenario connects to a switch."""
     devices = {**compare.nodes_of(network), **mapping(network.get("switches"))}
     found = {name for name, device in devices.items() if switch in compare.attached_to(device)}

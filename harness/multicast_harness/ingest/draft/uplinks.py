@@ -15,14 +15,14 @@ from multicast_harness.ingest.configs.base.model import Bridge, Device, Port
 from multicast_harness.ingest.configs.read import Configuration
 
 _WORDS = re.compile(r"[^A-Za-z0-9-]+")
-_OF_FILES = re.compile(
+_GENERIC_FILE_WORD = re.compile(
     r"interfaces?|net(?:work|plan|workd|cfg)?|etc|conf(?:ig)?|cfg|txt|ya?ml|log|out(?:put)?|nmconnection|lldp"
     r"|hosts?|nodes?|tmp|home|root|d",
     re.IGNORECASE,
 )
 """Matches words in file names that are not host names."""
 _TAGGED = re.compile(r"(?P<over>.+)\.(?P<vlan>\d{1,4})")
-_MOST_LAYERS = 8
+_MAX_LAYERS = 8
 """The maximum number of stacked interfaces. A configuration may contain a cycle."""
 
 
@@ -49,14 +49,18 @@ def uplink(found: Sequence[Configuration], name: str, address: str, subnet: str 
     For a match by name, use the interface in ``subnet``, or else the first one with a bridge or bond. Return
     None if no configuration matches.
     """
-    for one in found:
-        for interface, own in _addresses(one.device):
+    for host in found:
+        for interface, own in _addresses(host.device):
             if address and own == address:
-                return _way(one, interface, own)
-    for one in found:
-        if name.lower() in map(str.lower, names_of(one)):
-            ways = [_way(one, interface, own) for interface, own in _addresses(one.device)]
-            ways += [_way(one, bridge.name, "") for bridge in one.device.bridges.values() if bridge.ports]
+                return _trace_uplink(host, interface, own)
+    for host in found:
+        if name.lower() in map(str.lower, names_of(host)):
+            ways = [_trace_uplink(host, interface, own) for interface, own in _addresses(host.device)]
+            ways += [
+                _trace_uplink(host, bridge.name, "")
+                for bridge in host.device.bridges.values()
+                if bridge.ports
+            ]
             inside = (way for way in ways if is_in(way.address, subnet))
             return next(inside, None) or next((way for way in ways if way.bridge or way.bond), None)
     return None
@@ -74,7 +78,7 @@ def names_of(one: Configuration) -> tuple[str, ...]:
         return tuple(dict.fromkeys((one.device.host, one.device.host.partition(".")[0])))
     folder, file = ("/", *re.split(r"[/\\]", one.ledger.source))[-2:]
     words = (word for part in (file, folder) for word in _WORDS.split(part))
-    return tuple(word for word in words if word[:1].isalpha() and not _OF_FILES.fullmatch(word))
+    return tuple(word for word in words if word[:1].isalpha() and not _GENERIC_FILE_WORD.fullmatch(word))
 
 
 def is_in(address: str, network: str) -> bool:
@@ -87,25 +91,25 @@ def is_in(address: str, network: str) -> bool:
 
 def _addresses(device: Device) -> Iterator[tuple[str, str]]:
     """Yield the name and address of each IPv4 interface."""
-    of_bridges = ((one.name, one.address) for one in device.bridges.values())
-    of_others = ((one.name, one.address) for one in device.routed.values())
+    of_bridges = ((bridge.name, bridge.address) for bridge in device.bridges.values())
+    of_others = ((interface.name, interface.address) for interface in device.routed.values())
     for name, address in (*of_bridges, *of_others):
         if address[:1].isdigit() and ":" not in address:
             yield name, address.partition("/")[0]
 
 
-def _way(host: Configuration, interface: str, address: str) -> Uplink:
+def _trace_uplink(host: Configuration, interface: str, address: str) -> Uplink:
     device, name = host.device, interface
     vlan = device.routed[name].vlan if name in device.routed else None
     bridge: Bridge | None = None
-    for _ in range(_MOST_LAYERS):
+    for _ in range(_MAX_LAYERS):
         tagged = _TAGGED.fullmatch(name)
         if name in device.vlan_ifs:
             vlan, name = vlan or device.vlan_ifs[name].vlan, device.vlan_ifs[name].over
         elif name in device.lags and device.lags[name].members:
             break
         elif bridge is None and (over := _bridge(device, name)) is not None:
-            bridge, name = over, _port(device, (one for one in over.ports if one != interface))
+            bridge, name = over, _port(device, (port for port in over.ports if port != interface))
         elif tagged is not None:
             vlan, name = vlan or int(tagged["vlan"]), tagged["over"]
         else:
@@ -125,7 +129,7 @@ def _bridge(device: Device, name: str) -> Bridge | None:
     """Return the named bridge, or the Open vSwitch bridge that has an internal port of that name."""
     if name in device.bridges or name not in device.routed:
         return device.bridges.get(name)
-    return next((one for one in device.bridges.values() if name in one.ports), None)
+    return next((bridge for bridge in device.bridges.values() if name in bridge.ports), None)
 
 
 def _port(device: Device, ports: Iterable[str]) -> str:

@@ -14,7 +14,7 @@ from multicast_harness.ingest.draft.model import GUESSED_VLAN
 from multicast_harness.ingest.draft.ports import access_ports
 from multicast_harness.ingest.draft.uplinks import is_in, uplink
 
-_OF_CLUSTERS = re.compile(r"cluster|corosync|heart-?beat|\bha\b|ring|pve|ceph|ipmi", re.IGNORECASE)
+_CLUSTER_VLAN_NAME = re.compile(r"cluster|corosync|heart-?beat|\bha\b|ring|pve|ceph|ipmi", re.IGNORECASE)
 
 
 def cluster_vlan(
@@ -28,7 +28,7 @@ def cluster_vlan(
     if known is not None:
         return known
     declared = {vlan.number: vlan.name for device in devices.values() for vlan in device.vlans.values()}
-    called = [number for number, name in declared.items() if _OF_CLUSTERS.search(name)]
+    called = [number for number, name in declared.items() if _CLUSTER_VLAN_NAME.search(name)]
     if called:
         return called[0], f'it is named "{declared[called[0]]}"'
     used = Counter(port.vlan for device in devices.values() for port in access_ports(device))
@@ -46,12 +46,13 @@ def _by_address(
 ) -> tuple[int, str] | None:
     """Find the VLAN from a switch interface in the nodes' subnet, or from the tag that a node uses."""
     for name, device in devices.items():
-        for one in device.routed.values():
-            if one.vlan is not None and any(is_in(address, one.address) for address in nodes.values()):
-                return (
-                    one.vlan,
-                    f"{one.name} on {name} has the address {one.address}, in the cluster nodes' subnet",
-                )
+        for interface in device.routed.values():
+            if interface.vlan is not None and any(
+                is_in(address, interface.address) for address in nodes.values()
+            ):
+                port = f"{interface.name} on {name}"
+                reason = f"{port} has the address {interface.address}, in the cluster nodes' subnet"
+                return interface.vlan, reason
     for name, address in nodes.items():
         way = uplink(hosts, "", address) if address else None
         if way is not None and way.vlan is not None:

@@ -78,7 +78,7 @@ def search(
     for size in range(1, MOST_TOGETHER + 1):
         sets = sorted(combinations(possible, size), key=lambda chosen: sum(move.risk for move in chosen))
         fixes: list[Fix] = []
-        with closing(_judged(campaign, variant, sets, expect)) as judgments:
+        with closing(_evaluate(campaign, variant, sets, expect)) as judgments:
             for number, chosen in enumerate(sets):
                 if time.monotonic() > began_s + within_s:
                     return Found(
@@ -100,7 +100,7 @@ def is_healthy(plan: Plan, by: Campaign) -> bool:
     return all(found is True for found in by.answers(keeps_all, lambda _: plan, 1))
 
 
-def _judged(
+def _evaluate(
     by: Campaign, variant: LoadedVariant, sets: Sequence[tuple[Move, ...]], expect: LoadedVariant | None
 ) -> Generator[bool]:
     """Yield, for each combination, whether the changed network meets all expectations."""

@@ -23,17 +23,17 @@ _NO_SETTINGS = frozenset(
 """Keys that describe the identity and topology of a switch or router, not its settings."""
 _TIMES = frozenset({"query_interval", "max_response", "robustness", "startup_interval"})
 """Querier timers. Their defaults are consistent with each other and with the switch timeouts."""
-_OFTEN_S = 60
+_SHORT_QUERY_INTERVAL_S = 60
 """The shortest default query interval among the platforms."""
 
 
 def of_switches(network: Network, plan: Plan) -> Iterator[Move]:
     """Yield the candidate changes for switches, router queriers, trunks and MTUs."""
     return chain(
-        _as_shipped(network),
+        _resets_to_defaults(network),
         _switches(network, plan),
         _queriers(network, plan),
-        _more_often(network, plan),
+        _shorter_query_intervals(network, plan),
         _links(network),
         _sizes(network, plan),
         _routers(network),
@@ -45,7 +45,7 @@ def _switches(network: Network, plan: Plan) -> Iterator[Move]:
     for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
         for name, written in entries.items():
             for place, domains, where in _domains(name, written, plan):
-                yield from _of_domain(("network", section, name, *place), domains, where)
+                yield from _snooping_changes(("network", section, name, *place), domains, where)
 
 
 def _domains(name: str, written: Switch, plan: Plan) -> Iterator[tuple[Place, tuple[PlanSwitch, ...], str]]:
@@ -63,23 +63,23 @@ def _domains(name: str, written: Switch, plan: Plan) -> Iterator[tuple[Place, tu
         yield ("vlans", str(vlan)), of_vlan, f"{called} in VLAN {vlan}"
 
 
-def _of_domain(loc: Place, switches: tuple[PlanSwitch, ...], where: str) -> Iterator[Move]:
-    of_mld = [one.behaviour.get(Dialect.MLD) for one in switches]
-    if any(one is not None and one.snooping and one.querier is None for one in of_mld):
+def _snooping_changes(loc: Place, switches: tuple[PlanSwitch, ...], where: str) -> Iterator[Move]:
+    of_mld = [switch.behaviour.get(Dialect.MLD) for switch in switches]
+    if any(mld is not None and mld.snooping and mld.querier is None for mld in of_mld):
         change = ((*loc, "mld", "querier"), "on")
         yield Move(text=f"enable an MLD querier on {where}", risk=Risk.NONE, changes=(change,))
-    behaviours = [one.behaviour[Dialect.IGMP] for one in switches]
-    if not all(one.snooping for one in behaviours):
+    behaviours = [switch.behaviour[Dialect.IGMP] for switch in switches]
+    if not all(igmp.snooping for igmp in behaviours):
         text = f"enable snooping on {where}"
         yield Move(text=text, risk=Risk.SOME, changes=(((*loc, "snooping"), "on"),))
-    if not any(one.snooping for one in behaviours):
+    if not any(igmp.snooping for igmp in behaviours):
         changes = (((*loc, "snooping"), "on"), ((*loc, "querier"), "on"))
         yield Move(text=f"enable snooping and a querier on {where}", risk=Risk.SOME, changes=changes)
         return
-    queriers = [one.querier for one in behaviours]
+    queriers = [igmp.querier for igmp in behaviours]
     if not all(queriers):
         yield Move(text=f"enable a querier on {where}", risk=Risk.NONE, changes=(((*loc, "querier"), "on"),))
-    elif any(one is not None and one.address.is_unspecified for one in queriers):
+    elif any(querier is not None and querier.address.is_unspecified for querier in queriers):
         change = ((*loc, "querier", "address"), "null")
         yield Move(text=f"give the querier on {where} a source address", risk=Risk.NONE, changes=(change,))
     yield Move(
@@ -90,21 +90,21 @@ def _of_domain(loc: Place, switches: tuple[PlanSwitch, ...], where: str) -> Iter
     )
 
 
-def _as_shipped(network: Network) -> Iterator[Move]:
+def _resets_to_defaults(network: Network) -> Iterator[Move]:
     """Propose resetting each explicit switch or querier setting to its default."""
     for section in ("switches", "bridges", "routers"):
         for name, entry in getattr(network, section).items():
-            yield from _taken_back(("network", section, name), entry, name)
+            yield from _reset_settings(("network", section, name), entry, name)
             for number, vlan in (getattr(entry, "vlans", None) or {}).items():
                 place = ("network", section, name, "vlans", str(number))
-                yield from _taken_back(place, vlan, f"{name} in VLAN {number}")
+                yield from _reset_settings(place, vlan, f"{name} in VLAN {number}")
 
 
-def _taken_back(place: Place, entry: BaseModel, where: str) -> Iterator[Move]:
+def _reset_settings(place: Place, entry: BaseModel, where: str) -> Iterator[Move]:
     for key in sorted(entry.model_fields_set - _NO_SETTINGS):
         value = getattr(entry, key)
         if isinstance(value, BaseModel):
-            yield from _taken_back(
+            yield from _reset_settings(
                 (*place, key), value, f"the {'MLD settings' if key == 'mld' else key} of {where}"
             )
         elif value is not None and key not in {"snooping", "querier"}:  # these have dedicated changes
@@ -136,14 +136,16 @@ def _queriers(network: Network, plan: Plan) -> Iterator[Move]:
         yield Move(text=text, risk=Risk.SOME, changes=(change,))
 
 
-def _more_often(network: Network, plan: Plan) -> Iterator[Move]:
+def _shorter_query_intervals(network: Network, plan: Plan) -> Iterator[Move]:
     """Propose a shorter query interval where memberships or router ports expire between queries."""
     settings = [switch.behaviour[Dialect.IGMP] for switch in plan.switches if not switch.is_bond]
-    snooping = [one for one in settings if one.snooping]
-    kept = {one.membership_interval_s for one in snooping} | {one.router_port_interval_s for one in snooping}
+    snooping = [igmp for igmp in settings if igmp.snooping]
+    kept = {igmp.membership_interval_s for igmp in snooping} | {
+        igmp.router_port_interval_s for igmp in snooping
+    }
     shortest_s = min(kept - {0}, default=0)
-    often = f"{min(_OFTEN_S, int(shortest_s / 2))}s"
-    for place, written, querier, where in _asking(network, plan):
+    often = f"{min(_SHORT_QUERY_INTERVAL_S, int(shortest_s / 2))}s"
+    for place, written, querier, where in _active_queriers(network, plan):
         if querier.query_interval_s + querier.max_response_s > shortest_s > 0:
             change = (
                 ((*place, "querier", "query_interval"), often)
@@ -155,13 +157,13 @@ def _more_often(network: Network, plan: Plan) -> Iterator[Move]:
             )
 
 
-def _asking(network: Network, plan: Plan) -> Iterator[tuple[Place, object, QuerierConfig, str]]:
+def _active_queriers(network: Network, plan: Plan) -> Iterator[tuple[Place, object, QuerierConfig, str]]:
     """Yield the location, scenario value, planned configuration and display name of each querier."""
     for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
         for name, written in entries.items():
             for place, domains, where in _domains(name, written, plan):
                 entry = (written.vlans or {})[int(place[-1])] if place else written
-                for querier in [one.behaviour[Dialect.IGMP].querier for one in domains][:1]:
+                for querier in [switch.behaviour[Dialect.IGMP].querier for switch in domains][:1]:
                     if querier is not None:
                         yield ("network", section, name, *place), entry.querier, querier, where
     for host in plan.routers:
@@ -172,7 +174,7 @@ def _asking(network: Network, plan: Plan) -> Iterator[tuple[Place, object, Queri
 
 def _sizes(network: Network, plan: Plan) -> Iterator[Move]:
     """Propose using the largest MTU in the network on all ports and nodes."""
-    mtus = {host.mtu for host in plan.hosts} | {port.mtu for one in plan.switches for port in one.ports}
+    mtus = {host.mtu for host in plan.hosts} | {port.mtu for switch in plan.switches for port in switch.ports}
     if len(mtus) == 1:
         return
     written = list(_written_mtus(network))

@@ -19,13 +19,15 @@ _DEFAULT_MTU = 1500
 _SMALLER_MTU = 1000
 """Leaves room for the headers of tunnels on the path."""
 _HEADERS = 28
-_MOST_UNICAST = 4
+_MAX_UNICAST_NODES = 4
 """The largest cluster for which the Proxmox VE documentation recommended unicast (transport udpu)."""
 
 
 def of_groups(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
     """Propose a unique group that no switch treats specially (RFC 2365 section 6.2)."""
-    groups = {one.name: one.group for one in plan.streams} | {one.name: one.heard_group for one in plan.tools}
+    groups = {stream.name: stream.group for stream in plan.streams} | {
+        tool.name: tool.heard_group for tool in plan.tools
+    }
     shared = {group for group, count in Counter(groups.values()).items() if count > 1}
     for number, name in enumerate(variant.scenario.traffic, 1):
         group = groups.get(name)
@@ -70,7 +72,11 @@ def of_clusters(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
             yield Move(text=f"set netmtu to {_DEFAULT_MTU} for {name}", risk=Risk.NONE, changes=(change,))
         if tool.transport.needs_multicast:
             count = len(tool.hosts)
-            more = f"; not recommended for more than {_MOST_UNICAST} nodes" if count > _MOST_UNICAST else ""
+            more = (
+                f"; not recommended for more than {_MAX_UNICAST_NODES} nodes"
+                if count > _MAX_UNICAST_NODES
+                else ""
+            )
             yield Move(
                 text=f"switch {name} to unicast (transport udpu)",
                 risk=Risk.MUCH,

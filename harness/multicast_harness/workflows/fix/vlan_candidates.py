@@ -53,7 +53,7 @@ def _nodes(network: Network) -> Iterator[_Port]:
 def _bridges(network: Network) -> Iterator[_Port]:
     for index, link in enumerate(network.links if isinstance(network.links, tuple) else ()):
         if isinstance(link, Link) and link.vlan is not None:
-            bridge = next((one for one in link.between if _has_no_vlans(network, one)), link.between[1])
+            bridge = next((end for end in link.between if _has_no_vlans(network, end)), link.between[1])
             yield _Port(name=bridge, vlan=link.vlan, place=("network", "links", index, "vlan"))
     for section in ("switches", "bridges"):
         for name, switch in getattr(network, section).items():

@@ -75,7 +75,7 @@ class ChangeCheck:
 
     def run(self, campaign: Campaign, on_progress: Callable[[str], None]) -> Result:
         """Account for the changed lines, and simulate the changed networks."""
-        findings = [*self._pairing.findings, *self._unverified_lines(), *self._obstructed()]
+        findings = [*self._pairing.findings, *self._unverified_lines(), *self._obstructed_changes()]
         unverified = [finding for finding in findings if isinstance(finding, Unverified)]
         assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
         comparisons = []
@@ -84,11 +84,17 @@ class ChangeCheck:
             try:
                 comparison = compare(network, campaign, on_progress)
             except ScenarioError as error:
-                unverified += self._doubt(f"{where} cannot be simulated: {error.problems[0].message}")
+                unverified += self._report_unverified(
+                    f"{where} cannot be simulated: {error.problems[0].message}"
+                )
                 continue
             comparisons.append(comparison)
-            if self._simulated_lines and not comparison.worse and (limit := self._limit(comparison)):
-                unverified += self._doubt(f"{where} {limit}")
+            if (
+                self._simulated_lines
+                and not comparison.worse
+                and (limit := self._inconclusive_reason(comparison))
+            ):
+                unverified += self._report_unverified(f"{where} {limit}")
         by_place: dict[tuple[str, int, str], Unverified] = {}
         for item in unverified:
             by_place.setdefault((item.file, item.line, "" if item.line else item.text or item.reason), item)
@@ -186,7 +192,7 @@ class ChangeCheck:
             *filter(_host_lines.is_snooping_change, of_hosts),
         )
 
-    def _limit(self, comparison: Comparison) -> str:
+    def _inconclusive_reason(self, comparison: Comparison) -> str:
         """Return why a simulation without regressions is inconclusive, or "" if it is conclusive."""
         network = comparison.network
         if comparison.is_blind:
@@ -196,7 +202,7 @@ class ChangeCheck:
             return "loses its last querier, and switches or bridges behind its trunks may depend on it"
         return ""
 
-    def _doubt(self, reason: str) -> list[Unverified]:
+    def _report_unverified(self, reason: str) -> list[Unverified]:
         """Report the changed multicast settings as unverified, or the changed files if there are none."""
         if self._simulated_lines:
             return [change.unverified(reason) for change in self._simulated_lines]
@@ -204,7 +210,7 @@ class ChangeCheck:
         changed = (file for file in self._new if (file.name, file.digest) not in unchanged)
         return [Unverified(file=str(file.path), reason=reason) for file in changed]
 
-    def _obstructed(self) -> list[Unverified]:
+    def _obstructed_changes(self) -> list[Unverified]:
         """Report the changed multicast settings if something outside the model can alter their effect."""
         hosts = {pair.new.ledger.source for pair in self._hosts if is_host(pair.new)}
         obstacles = [
@@ -222,7 +228,7 @@ class ChangeCheck:
         )
         if not obstacles or not self._simulated_lines:
             return []
-        return self._doubt(
+        return self._report_unverified(
             f"the effect of this change depends on {obstacles[0].location}: {obstacles[0].reason}"
         )
 

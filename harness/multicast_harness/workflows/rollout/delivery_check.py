@@ -23,7 +23,7 @@ from multicast_harness.scenario.loader import LoadedVariant, load
 
 HOUR_S = 3600
 RESTART_S = 1800
-_HEALED_WITHIN_S = 30
+_RECOVERY_S = 30
 """The recovery time allowed after a switch restart. corosync declares a node failed sooner than this."""
 _TRAFFIC = "totem"
 
@@ -60,12 +60,12 @@ def situations(drafts: Sequence[Draft], by: Campaign | None = None) -> Generator
 
     ``by`` runs the predictions. By default they run locally. Raises HarnessError.
     """
-    asked = [(draft, restarted) for draft in drafts for restarted in restarts(draft)]
-    with closing((by or Campaign()).answers(heard, lambda n: build(hour(*asked[n])), len(asked))) as found:
-        for (_, restarted), one in zip(asked, found, strict=True):
-            if isinstance(one, HarnessError):
-                raise one
-            yield replace(one, restarted=restarted)
+    runs = [(draft, restarted) for draft in drafts for restarted in restarts(draft)]
+    with closing((by or Campaign()).answers(heard, lambda n: build(hour(*runs[n])), len(runs))) as found:
+        for (_, restarted), result in zip(runs, found, strict=True):
+            if isinstance(result, HarnessError):
+                raise result
+            yield replace(result, restarted=restarted)
 
 
 def restarts(draft: Draft) -> tuple[str, ...]:
@@ -111,7 +111,7 @@ def reasons(found: Prediction) -> dict[Pair, str]:
 
 def _losses(history: History, stream: PlanStream) -> dict[Pair, Loss]:
     restarts = any(action.kind is ActionKind.RESTART_SWITCH for action in history.plan.actions)
-    allowed = range(first_due(stream, RESTART_S), first_due(stream, RESTART_S + _HEALED_WITHIN_S))
+    allowed = range(first_due(stream, RESTART_S), first_due(stream, RESTART_S + _RECOVERY_S))
     losses: dict[Pair, Loss] = {}
     for sender, receiver in permutations(stream.senders, 2):
         flow = history.flow(stream.number, sender)

@@ -33,13 +33,13 @@ from multicast_harness.scenario.source import Mapping, parse, put
 
 AGED_S = 600
 """Longer than the default membership, router port and querier timeouts of every platform."""
-_WATCHED_S = 300
-_FIRST_ANSWERS_S = 12
+_OBSERVED_S = 300
+_FIRST_REPORTS_S = 12
 """The time after the first query by which all members have reported and the switches have learned them."""
 _JUST_BEFORE_S = 30
 _TRAFFIC = "rollout"
-_MOST_SENDERS = 8
-_WITH_SOURCES = 3
+_MAX_SENDERS = 8
+_IGMP_V3 = 3
 _STREAM_STEPS = frozenset({ActionKind.JOIN, ActionKind.LEAVE})
 
 Settings = dict[str, ByProtocol[SnoopingConfig]]
@@ -96,18 +96,18 @@ class Way:
     @property
     def is_smooth(self) -> bool:
         """Whether the change interrupts nothing, and earlier losses end after the first query."""
-        return not self.gaps and (self.heard_after_s or 0.0) <= _FIRST_ANSWERS_S
+        return not self.gaps and (self.heard_after_s or 0.0) <= _FIRST_REPORTS_S
 
 
 def forecast(variant: LoadedVariant, by: Campaign | None = None) -> Loss | None:
     """Return the first multicast loss if nothing is changed, or None if there is no loss."""
-    return (by or Campaign()).answer(first_loss, _watched(variant))
+    return (by or Campaign()).answer(first_loss, _observed_plan(variant))
 
 
 def first_loss(found: Prediction) -> Loss | None:
     """Return the first loss of any pair that receives some, but not all, of its traffic."""
     history = History(found.records, found.outcome.plan)
-    stream = _watched_stream(history.plan)
+    stream = _observed_stream(history.plan)
     lost = (
         (row.find(0), sender, receiver)
         for sender in stream.senders
@@ -131,15 +131,15 @@ def ways(
     Stop after the first result without loss. Yield nothing if no switch settings change. ``by`` runs the
     predictions. By default they run locally. Raises HarnessError.
     """
-    today = _watched(variant)
-    old, new = _at_the_end(today), _at_the_end(after)
+    today = _observed_plan(variant)
+    old, new = _final_settings(today), _final_settings(after)
     watched = {
         name: old[name] | {dialect: new[name][dialect] for dialect in old[name].keys() & new[name].keys()}
         for name in new
         if name in old
     }
     changed = {name: settings for name, settings in watched.items() if settings != old[name]}
-    if not changed or len(_watched_stream(today).receivers) < 2:
+    if not changed or len(_observed_stream(today).receivers) < 2:
         return
     with_each = ((first, _PRECAUTIONS[first](today, old, changed)) for first in precautions)
     tried: list[tuple[Precaution | Literal[""], Settings]] = [
@@ -148,7 +148,7 @@ def ways(
     ]
 
     def plan_of(number: int) -> Plan:
-        return _with(today, tried[number][1])
+        return _with_change(today, tried[number][1])
 
     with closing((by or Campaign()).answers(plain_way, plan_of, len(tried))) as found:
         for (first, _), way in zip(tried, found, strict=True):
@@ -167,10 +167,10 @@ def best(found: Collection[Way]) -> Way | None:
 def _in_version_3(plan: Plan, old: Settings, changed: Settings) -> Settings:
     """Make the new queriers use IGMPv3, in which every host sends its own reports."""
     del plan
-    return _new_queriers(old, changed, lambda querier: replace(querier, version=_WITH_SOURCES))
+    return _new_queriers(old, changed, lambda querier: replace(querier, version=_IGMP_V3))
 
 
-def _hurried(plan: Plan, old: Settings, changed: Settings) -> Settings:
+def _with_fast_response(plan: Plan, old: Settings, changed: Settings) -> Settings:
     """Give the new queriers a maximum response time of one second."""
     del plan
     return _new_queriers(old, changed, lambda querier: replace(querier, max_response_s=1.0))
@@ -202,17 +202,17 @@ def _without_snooping(plan: Plan, old: Settings, changed: Settings) -> Settings:
 _PRECAUTIONS: dict[Precaution, Callable[[Plan, Settings, Settings], Settings]] = {
     Precaution.VERSION_3: _in_version_3,
     Precaution.BRIDGES_OFF: _without_snooping,
-    Precaution.FAST_ANSWERS: _hurried,
+    Precaution.FAST_ANSWERS: _with_fast_response,
 }
 
 
-def _watched(variant: LoadedVariant) -> Plan:
+def _observed_plan(variant: LoadedVariant) -> Plan:
     """Return a longer plan of the variant, with one stream between the nodes that exchange its traffic."""
     steps = build(variant).actions
     change_s = max((step.at_s for step in steps), default=0.0) + AGED_S
-    traffic = f"{{group: 239.192.255.254, rate: 1/s, start: 0s, stop: {change_s + _WATCHED_S}s}}"
+    traffic = f"{{group: 239.192.255.254, rate: 1/s, start: 0s, stop: {change_s + _OBSERVED_S}s}}"
     values = {
-        ("duration",): f"{change_s + _WATCHED_S}s",
+        ("duration",): f"{change_s + _OBSERVED_S}s",
         ("traffic", _TRAFFIC): traffic,
         ("expect",): f"[{{deliver: {_TRAFFIC}, result: all}}]",
     }
@@ -225,11 +225,11 @@ def _watched(variant: LoadedVariant) -> Plan:
         return tree
 
     plan = build(revised(variant, early=lambda tree: tree, late=late))
-    stream = _watched_stream(plan)
+    stream = _observed_stream(plan)
     pairs = frozenset(_pairs(plan)) or frozenset(permutations(stream.senders, 2))
     senders = [host for host in stream.senders if any(host == sender for sender, _ in pairs)]
     hears = {receiver for _, receiver in pairs}
-    step = max(1, -(-len(senders) // _MOST_SENDERS))
+    step = max(1, -(-len(senders) // _MAX_SENDERS))
     return replace(
         plan,
         streams=(
@@ -245,7 +245,7 @@ def _watched(variant: LoadedVariant) -> Plan:
     )
 
 
-def _watched_stream(plan: Plan) -> PlanStream:
+def _observed_stream(plan: Plan) -> PlanStream:
     return next(stream for stream in plan.streams if stream.name == _TRAFFIC)
 
 
@@ -255,12 +255,12 @@ def _pairs(plan: Plan) -> Iterator[tuple[str, str]]:
         if stream.name != _TRAFFIC and stream.cast is Cast.MULTICAST:
             later = (step.target for step in plan.actions if step.stream == stream.number)
             members = dict.fromkeys((*stream.receivers, *later))
-            yield from ((one, other) for one in stream.senders for other in members if one != other)
+            yield from ((sender, other) for sender in stream.senders for other in members if sender != other)
     for tool in plan.tools:
         yield from permutations(tool.hosts, 2)
 
 
-def _at_the_end(plan: Plan) -> Settings:
+def _final_settings(plan: Plan) -> Settings:
     """Return the settings that every switch has after the last step of its timeline."""
     found = {switch.name: switch.behaviour for switch in plan.switches if not switch.is_bond}
     for step in plan.actions:
@@ -269,11 +269,13 @@ def _at_the_end(plan: Plan) -> Settings:
     return found
 
 
-def _with(plan: Plan, settings: Settings) -> Plan:
-    at_s = plan.duration_s - _WATCHED_S
+def _with_change(plan: Plan, settings: Settings) -> Plan:
+    at_s = plan.duration_s - _OBSERVED_S
     steps = (
-        Action(at_s=at_s, kind=ActionKind.CONFIGURE, text="the change", line=0, target=name, behaviour=one)
-        for name, one in settings.items()
+        Action(
+            at_s=at_s, kind=ActionKind.CONFIGURE, text="the change", line=0, target=name, behaviour=behaviour
+        )
+        for name, behaviour in settings.items()
     )
     return replace(plan, actions=(*plan.actions, *steps))
 
@@ -282,8 +284,8 @@ def plain_way(found: Prediction) -> Way:
     """Measure the effect of a change. Each pair is classified by whether it worked just before."""
     plan = found.outcome.plan
     history = History(found.records, plan)
-    stream = _watched_stream(plan)
-    at_s = plan.duration_s - _WATCHED_S
+    stream = _observed_stream(plan)
+    at_s = plan.duration_s - _OBSERVED_S
     change, before = first_due(stream, at_s), first_due(stream, at_s - _JUST_BEFORE_S)
     at_the_end = first_due(stream, plan.duration_s) - change
     gaps: list[Gap] = []
@@ -299,7 +301,7 @@ def plain_way(found: Prediction) -> Way:
                 continue
             if not all(row[before:change]):
                 cut_off[receiver] = max(cut_off.get(receiver, 0), after.rfind(0) + 1)
-            elif lost := _longest(after):
+            elif lost := _longest_gap(after):
                 after_s, lasts_s = (count * stream.period_s for count in lost)
                 gaps.append(Gap(sender=sender, receiver=receiver, after_s=after_s, lasts_s=lasts_s))
     latest = max(cut_off.values(), default=0)
@@ -312,11 +314,11 @@ def plain_way(found: Prediction) -> Way:
     )
 
 
-def _longest(row: bytearray) -> tuple[int, int] | None:
+def _longest_gap(row: bytearray) -> tuple[int, int] | None:
     """Return the start and length of the longest gap in a row, or None if there is no gap."""
-    runs = [(heard, len(list(run))) for heard, run in groupby(row)]
-    lost = [(count, index) for index, (heard, count) in enumerate(runs) if not heard]
+    runs = [(received, len(list(run))) for received, run in groupby(row)]
+    lost = [(count, index) for index, (received, count) in enumerate(runs) if not received]
     if not lost:
         return None
-    count, index = max(lost, key=lambda one: one[0])
+    count, index = max(lost, key=lambda gap: gap[0])
     return sum(length for _, length in runs[:index]), count

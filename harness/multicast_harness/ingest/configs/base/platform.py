@@ -13,7 +13,7 @@ from multicast_harness.ingest.configs.base.model import USUAL_MTU, Device
 FRAME_HEADER = 18
 """The bytes of header and checksum in an MTU that is given as a frame size (IEEE 802.3 clause 3)."""
 _PROMPT = r"(?:[\w(][\w. ()/:@-]{0,60}#|\[[~*]?[\w./-]{1,60}\]|<[\w.-]{1,60}>)?"
-_MOST_COUNTED = 50
+_MAX_MATCHES = 50
 """The maximum number of matches counted per pattern. Further matches add no evidence."""
 
 
@@ -44,10 +44,10 @@ class Platform:
     def likeness(self, text: str) -> int:
         """Return a score for how closely a text matches this platform, or 0 if nothing matches."""
         found = 0
-        for weight, pattern in zip((_SURE, 3, 1), self._patterns, strict=False):
+        for weight, pattern in zip((_CONCLUSIVE_WEIGHT, 3, 1), self._patterns, strict=False):
             matches = pattern.finditer(text)
-            found += weight * sum(1 for _ in zip(range(_MOST_COUNTED), matches, strict=False))
+            found += weight * sum(1 for _ in zip(range(_MAX_MATCHES), matches, strict=False))
         return found
 
 
-_SURE = 100
+_CONCLUSIVE_WEIGHT = 100

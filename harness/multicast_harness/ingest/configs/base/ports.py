@@ -13,7 +13,7 @@ from multicast_harness.ingest.configs.base.vlan_ranges import ranges
 
 _NUMBERED = re.compile(r"(?P<before>(?:.{0,60}\D)?)(?P<number>\d{1,5})")
 _LAG = re.compile(r"lag|trk|port-channel", re.IGNORECASE)
-_MOST = 200
+_MAX_PORTS = 200
 """The maximum number of ports in a range. No slot has more."""
 
 
@@ -23,7 +23,7 @@ def span(first: str, last: str) -> list[str] | None:
     if start is None or end is None or end["before"].lower() not in {"", start["before"].lower()}:
         return None
     numbers = range(int(start["number"]), int(end["number"]) + 1)
-    if not 0 < len(numbers) <= _MOST:
+    if not 0 < len(numbers) <= _MAX_PORTS:
         return None
     return [f"{start['before']}{number}" for number in numbers]
 

@@ -78,10 +78,12 @@ def read_corosync(host: Host, lines: Sequence[Line]) -> None:
     root = parse("\n".join(line.text for line in lines), _FILE, problems)
     config = corosync_conf.examine(root, _FILE, problems)
     _corosync_lines(host.ledger, lines, root)
-    remarks = [one for one in config.remarks if lines[one.line - 1].text.split(":")[0].strip() not in _OLD]
-    _doubt(host.ledger, lines, (*problems, *remarks, *_no_groups(root)))
+    remarks = [
+        remark for remark in config.remarks if lines[remark.line - 1].text.split(":")[0].strip() not in _OLD
+    ]
+    _report_problems(host.ledger, lines, (*problems, *remarks, *_invalid_groups(root)))
     totem = _entries(root, "totem")
-    devices = [device.last("model") for one in root.named("quorum") for device in one.named("device")]
+    devices = [device.last("model") for quorum in root.named("quorum") for device in quorum.named("device")]
     cluster = _cluster(config, is_set="transport" in totem)
     cluster.rrp_mode = totem.get("rrp_mode", "")
     cluster.token_ms = whole(totem.get("token", ""))
@@ -131,7 +133,7 @@ def _entries(root: Section, name: str) -> dict[str, str]:
     return {entry.key: entry.value for section in root.named(name) for entry in section.entries}
 
 
-def _doubt(ledger: Ledger, lines: Sequence[Line], problems: Iterable[Problem]) -> None:
+def _report_problems(ledger: Ledger, lines: Sequence[Line], problems: Iterable[Problem]) -> None:
     for problem in problems:
         if 0 < problem.line <= len(lines):
             ledger.doubt(lines[problem.line - 1], problem.message)
@@ -149,7 +151,7 @@ def _cluster(config: ClusterConfig, *, is_set: bool) -> Cluster:
 
 
 def _nodes(root: Section) -> Iterator[ClusterNode]:
-    for section in (node for one in root.named("nodelist") for node in one.named("node")):
+    for section in (node for nodelist in root.named("nodelist") for node in nodelist.named("node")):
         values = {entry.key: entry.value for entry in section.entries}
         yield ClusterNode(
             name=values.get("name", ""),
@@ -163,7 +165,7 @@ def _nodes(root: Section) -> Iterator[ClusterNode]:
 def _rings(root: Section) -> Iterator[Ring]:
     """Yield the rings defined by ``interface`` sections or implied by the nodes' ring addresses."""
     found: dict[int, Ring] = {}
-    for section in (one for totem in root.named("totem") for one in totem.named("interface")):
+    for section in (interface for totem in root.named("totem") for interface in totem.named("interface")):
         values = {entry.key: entry.value for entry in section.entries}
         number = whole(values.get("ringnumber", values.get("linknumber", "0"))) or 0
         found[number] = Ring(
@@ -173,16 +175,16 @@ def _rings(root: Section) -> Iterator[Ring]:
             port=whole(values.get("mcastport", "")),
             ttl=whole(values.get("ttl", "")),
         )
-    for section in (node for one in root.named("nodelist") for node in one.named("node")):
+    for section in (node for nodelist in root.named("nodelist") for node in nodelist.named("node")):
         for match in (_RING.match(entry.key) for entry in section.entries):
             if match is not None:
                 found.setdefault(int(match["number"]), Ring(number=int(match["number"])))
     yield from (ring for _, ring in sorted(found.items()))
 
 
-def _no_groups(root: Section) -> Iterator[Problem]:
+def _invalid_groups(root: Section) -> Iterator[Problem]:
     """Yield a problem for each ``mcastaddr`` that is not a multicast address, such as a masked value."""
-    for section in (one for totem in root.named("totem") for one in totem.named("interface")):
+    for section in (interface for totem in root.named("totem") for interface in totem.named("interface")):
         for entry in section.entries:
             if entry.key == "mcastaddr" and not is_group(entry.value):
                 message = f"mcastaddr: {entry.value!r} is not a multicast address"
@@ -227,24 +229,24 @@ def read_cman(host: Host, lines: Sequence[Line]) -> None:
         for line in lines:
             if line.text.strip():
                 host.ledger.doubt(line, "the file is not valid XML")
-        _doubt(host.ledger, lines, error.problems)
+        _report_problems(host.ledger, lines, error.problems)
         return
     config = cluster_conf.examine(root, _FILE, problems)
     _element_lines(host.ledger, lines, root)
     for line in (lines[heuristic.line - 1] for heuristic in root.find("heuristic")):
         if len(re.findall(r"<\w", line.text)) == 1:
             host.ledger.assess(line, Impact.ON_CHANGE, _NOT_MODELLED)
-    _doubt(host.ledger, lines, (*problems, *config.remarks))
+    _report_problems(host.ledger, lines, (*problems, *config.remarks))
     cman = next(root.find("cman"), None)
-    said = {} if cman is None else cman.attributes
+    attributes = {} if cman is None else cman.attributes
     totem = next(root.find("totem"), None)
-    cluster = _cluster(config, is_set="transport" in said)
+    cluster = _cluster(config, is_set="transport" in attributes)
     if totem is not None:
         cluster.token_ms = whole(totem.attributes.get("token", ""))
         cluster.rrp_mode = totem.attributes.get("rrp_mode", "")
     cluster.qdevice = "disk" if next(root.find("quorumd"), None) is not None else ""
-    cluster.nodes = [_node(one) for one in root.find("clusternode")]
-    port = whole(said.get("port", ""))
+    cluster.nodes = [_node(clusternode) for clusternode in root.find("clusternode")]
+    port = whole(attributes.get("port", ""))
     rings = [Ring(number=0, port=port, group="broadcast" if config.broadcast else "")]
     if any(node.altname for node in cluster.nodes):
         rings.append(Ring(number=1))

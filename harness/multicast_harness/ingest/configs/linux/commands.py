@@ -35,24 +35,24 @@ _BARE_WORDS = frozenset({"up", "down", "nomaster"})
 """Words of ``ip link set`` and ``ifconfig`` that take no value."""
 _QUIET = re.compile(r"[0-9&]*>{1,2} ?/dev/null|2>&1")
 _TEE = re.compile(r"\| ?(?:sudo )?(?:/usr)?(?:/bin/)?tee (?:-a )?")
-_BETWEEN = re.compile(r"[;&|]+")
+_SEPARATOR = re.compile(r"[;&|]+")
 _KINDS = {"bridge": Kind.BRIDGE, "vlan": Kind.VLAN, "vxlan": Kind.VXLAN}
-_OF_QUERIERS = {"igmp_version": "version", "query_interval": "interval"}
+_QUERIER_SETTINGS = {"igmp_version": "version", "query_interval": "interval"}
 _BEFORE = frozenset({"then", "sudo", "(", "{", "exec"})
 _SHELL = frozenset({"sh", "bash", "dash"})
-_WITHIN = re.compile(r"[$*?`\[{]")
+_EXPANSION = re.compile(r"[$*?`\[{]")
 """Matches the characters that trigger shell expansion."""
-_LONGEST = 4000
+_MAX_LENGTH = 4000
 
 
 def take(host: Host, command: str, interface: str) -> Fate:
     """Parse a command line that runs for an interface, and return the worst status of its commands."""
-    if len(command) > _LONGEST:
+    if len(command) > _MAX_LENGTH:
         return _unknown(host)
     text = _TEE.sub("> ", _QUIET.sub("", command))
     text = text.replace("${IFACE}", interface).replace("$IFACE", interface)
     text = text.replace('"', " ").replace("'", " ")
-    fate = worst([_one(host, words) for part in _BETWEEN.split(text) if (words := _words(part))])
+    fate = worst([_command(host, words) for part in _SEPARATOR.split(text) if (words := _words(part))])
     return _unknown(host) if fate is Fate.USED and _CONDITIONAL.search(text) else fate
 
 
@@ -66,13 +66,13 @@ def _words(part: str) -> list[str]:
     return words
 
 
-def _one(host: Host, words: Sequence[str]) -> Fate:
+def _command(host: Host, words: Sequence[str]) -> Fate:
     program, rest = words[0].rpartition("/")[2], words[1:]
     if _HARMLESS.fullmatch(" ".join((program, *rest))):
         return Fate.WITHOUT_INFLUENCE
     if ">" in rest:
-        return Fate.USED if program in {"echo", "printf"} and _written(host, rest) else _unknown(host)
-    if _WITHIN.search(" ".join(rest)) and program != "ovs-vsctl":
+        return Fate.USED if program in {"echo", "printf"} and _sysfs_write(host, rest) else _unknown(host)
+    if _EXPANSION.search(" ".join(rest)) and program != "ovs-vsctl":
         return _unknown(host)
     return _PROGRAMS[program](host, rest) if program in _PROGRAMS else _unknown(host)
 
@@ -128,20 +128,20 @@ def _route(host: Host, words: Sequence[str]) -> Fate:
 # --- sysfs --------------------------------------------------------------------------------------------------
 
 
-def _written(host: Host, rest: Sequence[str]) -> bool:
+def _sysfs_write(host: Host, rest: Sequence[str]) -> bool:
     """Parse ``echo VALUE > /sys/.../net/NAME/bridge/KEY``, or the ``brport`` equivalent for a port."""
-    said = [word for word in rest[: rest.index(">")] if not word.startswith("-")]
+    values = [word for word in rest[: rest.index(">")] if not word.startswith("-")]
     path = [part for part in rest[-1].split("/") if part]
-    if path[:1] != ["sys"] or "net" not in path or len(said) != 1 or _WITHIN.search(rest[-1]):
+    if path[:1] != ["sys"] or "net" not in path or len(values) != 1 or _EXPANSION.search(rest[-1]):
         return False
     match path[path.index("net") + 1 :]:
-        case [name, "bridge", "vlan_filtering"] if (on := switch(said[0])) is not None:
+        case [name, "bridge", "vlan_filtering"] if (on := switch(values[0])) is not None:
             host.link(name, Kind.BRIDGE).vlan_aware = on
         case [name, "bridge", key] if key.startswith("multicast_") or key == "hash_max":
-            return take_bridge(host.link(name, Kind.BRIDGE).bridge, key, said[0])
+            return take_bridge(host.link(name, Kind.BRIDGE).bridge, key, values[0])
         case [name, "brport", key] if key.startswith("multicast_"):
-            return take_port(host.link(name).port, key, said[0])
-        case [name, "mtu"] if (size := whole(said[0])) is not None:
+            return take_port(host.link(name).port, key, values[0])
+        case [name, "mtu"] if (size := whole(values[0])) is not None:
             host.link(name).mtu = size
         case _:
             return False
@@ -265,7 +265,7 @@ def _bridge(host: Host, words: Sequence[str]) -> Fate:
             number := whole(vid)
         ) is not None:
             host.decision.interfaces[bridge] = None
-            return used_if(_of_vlan(host, number, pairs) and len(pairs) % 2 == 0)
+            return used_if(_vlan_global(host, number, pairs) and len(pairs) % 2 == 0)
         case ["vlan", ("add" | "del" | "delete") as action, *more] if "dev" in more[:-1]:
             if action == "add" and _vlan_add(host, more):
                 return Fate.USED
@@ -274,19 +274,19 @@ def _bridge(host: Host, words: Sequence[str]) -> Fate:
             return _unknown(host)
 
 
-def _of_vlan(host: Host, vlan: int, pairs: Sequence[str]) -> bool:
+def _vlan_global(host: Host, vlan: int, pairs: Sequence[str]) -> bool:
     """Parse the per-VLAN snooping and querier settings of ``bridge vlan global``."""
     host.device.named.add(vlan)
     taken: list[bool] = []
     for key, value in zip(pairs[::2], pairs[1::2], strict=False):
         found: Settings = {}
         taken.append(take_bridge(found, key, value))
-        for name, one in found.items():
+        for name, setting in found.items():
             if name in {"snooping", "querier"}:
                 feature = host.device.snooping if name == "snooping" else host.device.querier
-                feature.of(vlan).state = state(bool(one))
+                feature.of(vlan).state = state(bool(setting))
             else:
-                host.device.querier.of(vlan).settings[_OF_QUERIERS.get(name, name)] = one
+                host.device.querier.of(vlan).settings[_QUERIER_SETTINGS.get(name, name)] = setting
     return bool(taken) and all(taken)
 
 

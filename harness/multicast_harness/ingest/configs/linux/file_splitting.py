@@ -100,9 +100,9 @@ def _named(text: str, part: Part) -> tuple[str, str] | None:
     """Return the kind and host that a prompt or heading announces, or None for any other line."""
     if not text or text[0].isspace() or len(text) > 400:
         return None
-    asked = prompt(text)
-    if asked is not None and (_SHOWS.match(asked.command) or (asked.host and "@" in text)):
-        return _kind_of(asked.command) or (part.kind if not asked.command else ""), asked.host or part.host
+    typed = prompt(text)
+    if typed is not None and (_SHOWS.match(typed.command) or (typed.host and "@" in text)):
+        return _kind_of(typed.command) or (part.kind if not typed.command else ""), typed.host or part.host
     if text == _WRITTEN:
         return "", part.host
     if (name := _WRITES.match(text) or _NAME.match(text)) is not None and (kind := _kind_of(name["name"])):

@@ -27,7 +27,7 @@ _READERS: dict[str, Callable[[Host, Sequence[Line]], None]] = {
     "cman": read_cman,
 }
 
-_OF_CLUSTERS = frozenset({"corosync", "cman"})
+_CLUSTER_KINDS = frozenset({"corosync", "cman"})
 
 
 def _read(kind: str, ledger: Ledger, device: Device) -> None:
@@ -63,7 +63,7 @@ def _unknown_output(ledger: Ledger, lines: Sequence[Line]) -> None:
 def cluster_text(ledger: Ledger) -> str:
     """Return the cluster configuration file in a text, padded with blank lines to keep its line numbers."""
     for part in parts(ledger, ""):
-        if part.kind in _OF_CLUSTERS and part.lines:
+        if part.kind in _CLUSTER_KINDS and part.lines:
             return "\n" * (part.lines[0].number - 1) + "\n".join(line.text for line in part.lines)
     return ""
 

@@ -38,7 +38,7 @@ _REFERENCE = re.compile(r"(?:TEAM_)?MASTER(?:_UUID)?|BRIDGE(?:_UUID)?|PHYSDEV")
 _TEAM = re.compile(r"runner\W+name\W+(?P<runner>\w+)")
 _RUNNERS = {"activebackup": "active-backup", "loadbalance": "balance-xor", "roundrobin": "balance-rr"}
 """Maps teamd runners to bonding modes."""
-_OF_VLAN = re.compile(r"^(?P<over>.+)\.(?P<vlan>\d{1,4})$|^vlan(?P<named>\d{1,4})$", re.IGNORECASE)
+_VLAN_INTERFACE = re.compile(r"^(?P<over>.+)\.(?P<vlan>\d{1,4})$|^vlan(?P<named>\d{1,4})$", re.IGNORECASE)
 _KINDS = {
     "bridge": Kind.BRIDGE,
     "bond": Kind.BOND,
@@ -166,13 +166,17 @@ class _Reader:
             return Kind.BRIDGE
         if switch(says.get("BONDING_MASTER", "")) or "BONDING_OPTS" in says:
             return Kind.BOND
-        if switch(says.get("VLAN", "")) or {"ETHERDEVICE", "VLAN_ID"} & says.keys() or _OF_VLAN.match(name):
+        if (
+            switch(says.get("VLAN", ""))
+            or {"ETHERDEVICE", "VLAN_ID"} & says.keys()
+            or _VLAN_INTERFACE.match(name)
+        ):
             return Kind.VLAN
         return _KINDS.get((says.get("TYPE") or says.get("DEVICETYPE", "")).lower())
 
     def _vlan(self, link: Link) -> None:
         """Derive the VLAN ID and the parent from the interface name. Explicit settings override them."""
-        named = _OF_VLAN.match(link.name)
+        named = _VLAN_INTERFACE.match(link.name)
         if named is not None:
             link.vlan, link.over = int(named["vlan"] or named["named"]), named["over"] or ""
 
@@ -242,7 +246,7 @@ class _Reader:
         """Parse an address. ``IPADDR1`` includes its prefix or takes it from ``NETMASK1`` or ``PREFIX1``."""
         if (found := _ADDRESS.fullmatch(key)) is None:
             if key.startswith("IPV6ADDR"):
-                link.addresses.extend(address(one) for one in value.split())
+                link.addresses.extend(address(text) for text in value.split())
             return key.startswith("IPV6ADDR") or bool(_FOR_ADDRESS.fullmatch(key))
         masks = (self._says.get(f"{name}{found['which']}", "") for name in ("PREFIX", "PREFIXLEN", "NETMASK"))
         link.addresses.append(address(value, next(filter(None, masks), "")))

@@ -24,10 +24,10 @@ _BEGINS = re.compile(
 _UP = frozenset({"up", "post-up", "pre-up"})
 _DOWN = frozenset({"down", "post-down", "pre-down"})
 _METHODS = frozenset({"static", "manual", "loopback", "dhcp", "auto"})
-_OF_VLAN = re.compile(r"^(?P<over>.+)\.(?P<vlan>\d{1,4})$")
+_VLAN_INTERFACE = re.compile(r"^(?P<over>.+)\.(?P<vlan>\d{1,4})$")
 _VLAN_NAME = re.compile(r"^vlan(?P<vlan>\d{1,4})$", re.IGNORECASE)
-_NEW = "this option is supported by ifupdown2 but not by ifupdown"
-_REMARK = "ifupdown does not support inline comments and treats the text after # as part of the value"
+_IFUPDOWN2_ONLY = "this option is supported by ifupdown2 but not by ifupdown"
+_INLINE_COMMENT = "ifupdown does not support inline comments and treats the text after # as part of the value"
 
 
 def read(host: Host, lines: Sequence[Line]) -> None:
@@ -67,7 +67,7 @@ def _option(host: Host, stanza: Stanza, line: Line, key: str, value: str) -> Non
     value, remark, _ = value.partition(" #")
     with host.parsing(line, stanza.link.name) as decision:
         fate = option(host, stanza, key, value.strip())
-        note = _REMARK if remark else _NEW if is_of_multicast(key) else ""
+        note = _INLINE_COMMENT if remark else _IFUPDOWN2_ONLY if is_of_multicast(key) else ""
         decision.add(fate, "" if fate is Fate.NOT_UNDERSTOOD else note)
 
 
@@ -91,7 +91,7 @@ def _begin(host: Host, line: Line, key: str, value: str) -> Stanza | None:
     elif not words or "$" in words[0]:
         host.decide(line, Fate.NOT_UNDERSTOOD, note="the interface name is missing or contains a variable")
     elif key == "vlan":
-        match = _OF_VLAN.match(words[0])
+        match = _VLAN_INTERFACE.match(words[0])
         host.decide(line, used_if(match is not None), match["over"] if match else words[0])
         return Stanza(
             link=Link(name=match["over"] if match else words[0]), vlan=int(match["vlan"]) if match else 0
@@ -140,7 +140,7 @@ def _name_vlans(host: Host) -> None:
         found = host.links.get(name)
         if found is not None and found.kind is not Kind.PLAIN:
             continue
-        of_vlan, named = _OF_VLAN.match(name), _VLAN_NAME.match(name)
+        of_vlan, named = _VLAN_INTERFACE.match(name), _VLAN_NAME.match(name)
         if of_vlan is not None or (named is not None and found is not None and found.over):
             link = host.link(name, Kind.VLAN)
             link.over = link.over or (of_vlan["over"] if of_vlan else "")

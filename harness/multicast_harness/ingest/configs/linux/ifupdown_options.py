@@ -63,7 +63,7 @@ _VXLAN = {
 }
 
 
-_LONGEST = 4000
+_MAX_LENGTH = 4000
 """The maximum length in characters of a tunnel's remote endpoint list, enough for a few hundred."""
 
 
@@ -222,7 +222,7 @@ def _port(host: Host, link: Link, name: str, value: str) -> bool:
     """Parse a port option, given as ``PORT=VALUE ...`` on a bridge or as a plain value on a port."""
     if "=" not in value:
         return take_port(link.port, name, value)
-    taken = [take_port(host.link(port).port, name, said) for port, said in _pairs(value)]
+    taken = [take_port(host.link(port).port, name, setting) for port, setting in _pairs(value)]
     return all(taken)
 
 
@@ -256,7 +256,7 @@ def _querier_source(host: Host, value: str) -> bool:
 
 
 def _pairs(value: str) -> list[tuple[str, str]]:
-    return [(name, said) for name, _, said in (word.partition("=") for word in value.split())]
+    return [(name, setting) for name, _, setting in (word.partition("=") for word in value.split())]
 
 
 # --- bonds, VLANs, VXLANs -----------------------------------------------------------------------------------
@@ -294,7 +294,7 @@ def _of_tunnel(link: Link, name: str, value: str) -> bool:
     """Store a tunnel option. Remote endpoints accumulate, whether on one line or on several."""
     tunnel = _tunnel(link)
     before = [tunnel.remote] if name == "remote" and tunnel.remote else []
-    if len(tunnel.remote) > _LONGEST:
+    if len(tunnel.remote) > _MAX_LENGTH:
         return False
     setattr(tunnel, name, ", ".join((*before, *value.split())))
     return True

@@ -120,7 +120,7 @@ def _names(files: Iterable[Sequence[Section]]) -> Iterator[tuple[str, str]]:
 
 def _declared(host: Host, file: Sequence[Section], names: dict[str, str]) -> Link | None:
     name = _name(file)
-    connection = next((one for one in file if one.name == "connection"), None)
+    connection = next((section for section in file if section.name == "connection"), None)
     if not name or connection is None:
         return None
     kind = connection.last("type")

@@ -182,7 +182,7 @@ def finish(host: Host) -> None:
     for decision in host.decisions.values():
         decision.write(host.ledger)
     for link in tuple(host.links.values()):
-        _MAKERS[link.kind](host, link)
+        _BUILDERS[link.kind](host, link)
         if link.vlan is not None:
             device.named.add(link.vlan)
     _without_bridge(host)
@@ -206,9 +206,9 @@ def _common(feature: Feature, states: Iterable[State]) -> None:
     found = set(states)
     if found:
         feature.state = found.pop() if len(found) == 1 else State.BY_BRIDGE
-    for one in feature.vlans.values():
-        if one.state is State.UNKNOWN:
-            one.state = feature.state.as_default
+    for vlan_feature in feature.vlans.values():
+        if vlan_feature.state is State.UNKNOWN:
+            vlan_feature.state = feature.state.as_default
 
 
 # --- kinds of interfaces ------------------------------------------------------------------------------------
@@ -248,9 +248,9 @@ def _bridge(host: Host, link: Link) -> None:
     _vlans_of_ports(host, link)
 
 
-def _snooping(link: Link, said: object) -> State:
-    if said is not None:
-        return state(bool(said))
+def _snooping(link: Link, configured: object) -> State:
+    if configured is not None:
+        return state(bool(configured))
     if not link.is_declared:
         return State.UNKNOWN
     return State.DEFAULT_DISABLED if link.software == OVS else State.DEFAULT_ENABLED
@@ -350,7 +350,7 @@ def _vrf(host: Host, link: Link) -> None:
     del host, link
 
 
-_MAKERS = {
+_BUILDERS = {
     Kind.PLAIN: _plain,
     Kind.BRIDGE: _bridge,
     Kind.BOND: _bond,
@@ -393,4 +393,4 @@ def _others(link: Link) -> Settings:
 
 
 def _ordered(link: Link) -> Iterator[str]:
-    yield from sorted(dict.fromkeys(link.addresses), key=lambda one: ":" in one)
+    yield from sorted(dict.fromkeys(link.addresses), key=lambda text: ":" in text)

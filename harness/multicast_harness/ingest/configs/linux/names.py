@@ -8,7 +8,7 @@ from multicast_harness.ingest.configs.linux.links import Host
 
 _SPAN = re.compile(r"\[?(?<![\d.])(?P<first>\d{1,5})-(?P<last>\d{1,5})\]?")
 _PATTERN = re.compile(r"[*?|(\\^$]")
-_WIDEST = 4096
+_MAX_RANGE = 4096
 
 
 def port_names(host: Host, value: str) -> list[str] | None:
@@ -23,7 +23,7 @@ def port_names(host: Host, value: str) -> list[str] | None:
         elif is_glob and (span := _SPAN.search(word)) is not None:
             numbers = range(int(span["first"]), int(span["last"]) + 1)
             host.spare_names -= len(numbers)
-            if len(numbers) > _WIDEST or host.spare_names < 0:
+            if len(numbers) > _MAX_RANGE or host.spare_names < 0:
                 return None
             found.extend(f"{word[: span.start()]}{number}{word[span.end() :]}" for number in numbers)
         else:

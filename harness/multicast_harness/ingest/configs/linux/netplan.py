@@ -95,12 +95,12 @@ class _Reader:
         try:
             root = parse(text, Path(self._ledger.source or "netplan"))
         except ScenarioError as error:
-            self._refuse({one.line: one.message for one in error.problems})
+            self._reject_all({problem.line: problem.message for problem in error.problems})
             return
         network = root.get("network") if isinstance(root, tree.Mapping) else None
         network = root if network is None else network
         if not isinstance(network, tree.Mapping):
-            self._refuse({})
+            self._reject_all({})
             return
         if isinstance(root, tree.Mapping) and (top := root.key("network")) is not None:
             self._at(top, Fate.USED)
@@ -113,7 +113,7 @@ class _Reader:
                 with self._parsing(key, node) as decision:
                     decision.add(_global_setting(self._host, key.text, node))
 
-    def _refuse(self, messages: dict[int, str]) -> None:
+    def _reject_all(self, messages: dict[int, str]) -> None:
         """Mark all settings as not understood, because their meaning depends on a valid structure."""
         for number, line in enumerate(self._lines, 1):
             if line.text.strip() and not line.text.lstrip().startswith("#"):
@@ -151,9 +151,9 @@ class _Reader:
                     link.as_ovs()
                 elif key.text == "parameters" and link.kind is Kind.BRIDGE:
                     link.bridge.setdefault("stp", True)  # netplan's default
-                for below, said in value.entries:
-                    with self._parsing(below, said, link.name) as decision:
-                        decision.add(self._parameter(link, key.text, below.text, said))
+                for below, child in value.entries:
+                    with self._parsing(below, child, link.name) as decision:
+                        decision.add(self._parameter(link, key.text, below.text, child))
             elif key.text == "routes" and isinstance(value, tree.Sequence):
                 self._at(key, Fate.WITHOUT_INFLUENCE, link.name)
                 for item in value.items:
@@ -174,7 +174,7 @@ class _Reader:
                     self._host.join(link.name, member, kind)
                 return used_if(kind is not Kind.VRF)
             case "addresses":
-                link.addresses.extend(address(one) for one in _addresses(node))
+                link.addresses.extend(address(text) for text in _addresses(node))
                 return used_if("lifetime" not in texts)
             case "dhcp4":
                 link.addresses.extend(("dhcp",) if switch(text) else ())
@@ -253,13 +253,13 @@ def _scalars(node: tree.Node) -> Iterator[tuple[tree.Scalar, bool]]:
     """Yield all scalars under a node, each with a flag that is true for keys."""
     waiting: list[tuple[tree.Node, bool]] = [(node, False)]
     while waiting:
-        one, is_key = waiting.pop()
-        if isinstance(one, tree.Scalar):
-            yield one, is_key
-        elif isinstance(one, tree.Sequence):
-            waiting.extend((item, False) for item in reversed(one.items))
+        current, is_key = waiting.pop()
+        if isinstance(current, tree.Scalar):
+            yield current, is_key
+        elif isinstance(current, tree.Sequence):
+            waiting.extend((item, False) for item in reversed(current.items))
         else:
-            for key, value in reversed(one.entries):
+            for key, value in reversed(current.entries):
                 waiting.extend(((value, False), (key, True)))
 
 

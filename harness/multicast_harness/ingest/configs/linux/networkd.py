@@ -50,7 +50,7 @@ _BOND = {
     "TransmitHashPolicy": "xmit_hash_policy",
     "ResendIGMP": "resend_igmp",
 }
-_OF_GROUP = frozenset({"MulticastGroupAddress", "VLANId"})
+_MDB_KEYS = frozenset({"MulticastGroupAddress", "VLANId"})
 _VXLAN = {"Local": "local", "Remote": "remote", "Group": "group"}
 _HARMLESS = re.compile(
     r"(?:(?:NetDev|Network)\.Description|Link\.Required\w*ForOnline|Address\.(?:Label|Broadcast|RouteMetric)"
@@ -65,7 +65,7 @@ _HARMLESS = re.compile(
 """Descriptions, DNS, NTP, LLDP, DHCP client options, the default route, and default values."""
 _NO_NAME = "cannot determine which interface this setting applies to"
 _MAX_SUBJECTS = 64
-_OF_MATCH = frozenset(
+_MATCH_KEYS = frozenset(
     {"Name", "MACAddress", "PermanentMACAddress", "Path", "Driver", "Type", "Kind", "Property"}
 )
 
@@ -73,7 +73,7 @@ _OF_MATCH = frozenset(
 def read(host: Host, lines: Sequence[Line]) -> None:
     """Parse all networkd files in a text."""
     for file in _files(sections(host.ledger, lines)):
-        netdev = next((one for one in file if one.name == "NetDev"), None)
+        netdev = next((section for section in file if section.name == "NetDev"), None)
         link = None if netdev is None else _declared(host, netdev)
         names = _matched(host, file) if netdev is None else ()
         subjects = names if link is None else (link.name,)
@@ -108,7 +108,7 @@ def _files(found: Iterable[Section]) -> Iterator[list[Section]]:
     """Yield the sections of each file. A .netdev file may start with a [Match] that selects hosts."""
     file: list[Section] = []
     for section in found:
-        begins = section.name == "Match" or (section.name == "NetDev" and not _tells_hosts(file))
+        begins = section.name == "Match" or (section.name == "NetDev" and not _selects_only_hosts(file))
         if begins and file:
             yield file
             file = []
@@ -117,10 +117,10 @@ def _files(found: Iterable[Section]) -> Iterator[list[Section]]:
         yield file
 
 
-def _tells_hosts(file: Sequence[Section]) -> bool:
+def _selects_only_hosts(file: Sequence[Section]) -> bool:
     """Return whether the file so far consists of a single [Match] that selects no interface."""
     is_match = len(file) == 1 and file[0].name == "Match"
-    return is_match and not any(entry.key in _OF_MATCH for entry in file[0].entries)
+    return is_match and not any(entry.key in _MATCH_KEYS for entry in file[0].entries)
 
 
 # --- .netdev ------------------------------------------------------------------------------------------------
@@ -190,7 +190,13 @@ def _vxlan(link: Link, key: str, value: str) -> bool:
 
 def _matched(host: Host, file: Sequence[Section]) -> tuple[str, ...]:
     """Return the interface names that a file matches. Patterns are not expanded."""
-    found = [entry for one in file if one.name == "Match" for entry in one.entries if entry.key == "Name"]
+    found = [
+        entry
+        for section in file
+        if section.name == "Match"
+        for entry in section.entries
+        if entry.key == "Name"
+    ]
     names = tuple(name for entry in found for name in entry.value.split())
     if any(name.startswith("!") for name in names):
         return ()
@@ -202,7 +208,9 @@ def _matched(host: Host, file: Sequence[Section]) -> tuple[str, ...]:
 
 
 def _is_port(file: Sequence[Section]) -> bool:
-    return any(entry.key == "Bridge" for one in file if one.name == "Network" for entry in one.entries)
+    return any(
+        entry.key == "Bridge" for section in file if section.name == "Network" for entry in section.entries
+    )
 
 
 def _of_network(host: Host, names: Sequence[str], section: Section, entry: Entry) -> Fate:
@@ -236,7 +244,7 @@ def _take(host: Host, link: Link, section: Section, entry: Entry) -> Fate:
         case "BridgeVLAN", key:
             fate = used_if(_bridge_vlan(link, section, key, value))
         case _:
-            fate = used_if(section.name == "BridgeMDB" and entry.key in _OF_GROUP)
+            fate = used_if(section.name == "BridgeMDB" and entry.key in _MDB_KEYS)
     return fate
 
 

@@ -22,7 +22,7 @@ _STATE = re.compile(r"^(?P<key>(?:GENERAL|IP[46])\.[A-Z0-9-]+)(?:\[\d+\])?: *(?P
 _DEVICE = re.compile(
     r"^(?P<name>[\w.@-]+): (?P<state>connected|connecting|disconnected|unavailable|unmanaged)\b"
 )
-_SAID = re.compile(
+_DETAIL = re.compile(
     r"(?P<kind>[a-z-]+)(?: \([^)]*\))?, .*|inet[46] (?P<address>\S+)|(?:master|controller) (?P<master>\S+)"
 )
 _MTU = re.compile(r"\bmtu (\d+)")
@@ -52,13 +52,13 @@ def read(host: Host, lines: Sequence[Line]) -> None:
             if (state := _STATE.match(text)) is not None:
                 if state["key"] == "GENERAL.DEVICE":
                     link = host.link(state["value"])
-                is_used = link is not None and _of_device(link, state["key"], state["value"])
+                is_used = link is not None and _device_line(link, state["key"], state["value"])
             elif (device := _DEVICE.match(line.text)) is not None:
                 link, is_used = host.link(device["name"]), True
                 if device["state"] not in {"connected", "unmanaged"}:
                     decision.add(Fate.NOT_UNDERSTOOD, "the interface is not connected, which is not modelled")
             else:
-                is_used = link is not None and line.text[:1].isspace() and _said(host, link, text)
+                is_used = link is not None and line.text[:1].isspace() and _detail_line(host, link, text)
             if link is not None:
                 decision.interfaces[link.name] = None
             is_repeated = link is None and state is not None and state["key"].endswith(".ADDRESS")
@@ -77,8 +77,8 @@ def _files(lines: Sequence[Line]) -> Iterator[list[Section]]:
             file = {}
         entries = file.setdefault(section, Section(line=line, name=section)).entries
         if (section, key) == ("bond", "options"):
-            pairs = (one.partition("=") for one in value.split(","))
-            entries.extend(Entry(line=line, key=name, value=said) for name, _, said in pairs)
+            pairs = (option.partition("=") for option in value.split(","))
+            entries.extend(Entry(line=line, key=name, value=setting) for name, _, setting in pairs)
         else:
             entries.append(Entry(line=line, key=key, value="" if _is_unset(key, value) else value))
     if file:
@@ -89,7 +89,7 @@ def _is_unset(key: str, value: str) -> bool:
     return value in _NOTHING or (value == "auto" and key != "method")
 
 
-def _of_device(link: Link, key: str, value: str) -> bool:
+def _device_line(link: Link, key: str, value: str) -> bool:
     """Parse a line of ``device show``."""
     match key:
         case "GENERAL.DEVICE":
@@ -105,23 +105,23 @@ def _of_device(link: Link, key: str, value: str) -> bool:
     return True
 
 
-def _said(host: Host, link: Link, text: str) -> bool:
+def _detail_line(host: Host, link: Link, text: str) -> bool:
     """Parse an indented line under a device in the output of plain ``nmcli``."""
-    said = _SAID.match(text)
-    if said is None or _HARMLESS.fullmatch(text):
+    detail = _DETAIL.match(text)
+    if detail is None or _HARMLESS.fullmatch(text):
         return False
-    if said["address"]:
-        _add(link, said["address"])
-    elif said["master"]:
-        master = said["master"].rstrip(",")
+    if detail["address"]:
+        _add(link, detail["address"])
+    elif detail["master"]:
+        master = detail["master"].rstrip(",")
         host.join(master, link.name, host.link(master).kind if master in host.links else Kind.BRIDGE)
     elif size := _MTU.search(text):
         link.mtu = int(size[1])
-        link.kind = KINDS.get(said["kind"], link.kind)
+        link.kind = KINDS.get(detail["kind"], link.kind)
     return True
 
 
 def _add(link: Link, text: str) -> None:
     """Add an address, unless the connection settings have already listed it."""
     if (found := address(text)) not in link.addresses:
-        link.addresses = [one for one in link.addresses if one != "dhcp"] + [found]
+        link.addresses = [existing for existing in link.addresses if existing != "dhcp"] + [found]

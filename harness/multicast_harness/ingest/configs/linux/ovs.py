@@ -102,19 +102,19 @@ def _show(host: Host, lines: Sequence[Line]) -> None:
     port: Link | None = None
     for line in takewhile(lambda line: _NAMED.match(line.text) is None, lines):
         _other_line(host, line)
-    for what, name, line, below in _blocks(lines):
-        if what == "Bridge":
+    for keyword, name, line, below in _blocks(lines):
+        if keyword == "Bridge":
             bridge, port = host.link(name, Kind.BRIDGE), None
             bridge.as_ovs()
             bridge.tells_members = True
             host.decide(line, Fate.USED, name)
             _columns(host, bridge, below, is_bridge=True)
-        elif bridge is None or (port is None and what == "Interface"):
+        elif bridge is None or (port is None and keyword == "Interface"):
             for orphan in (line, *below):
                 host.decide(
                     orphan, Fate.NOT_UNDERSTOOD, note="this line is not inside a Bridge or Port block"
                 )
-        elif what == "Port":
+        elif keyword == "Port":
             port = host.link(name)
             if name != bridge.name:
                 host.join(bridge.name, name, Kind.BRIDGE)
@@ -165,12 +165,12 @@ def _interface(host: Host, port: Link, name: str, lines: Sequence[Line]) -> None
         tunnel_lines = [values[key][0] for key in ("type", "options") if key in values]
         if "options" in values:
             line, options = values["options"]
-            for key, said in _OPTION.findall(options):
+            for key, setting in _OPTION.findall(options):
                 host.decide(line, used_if(key == "key" or key in _TUNNEL), name)
                 if key == "key":
-                    link.tunnel.vni = whole(said)
+                    link.tunnel.vni = whole(setting)
                 elif key in _TUNNEL:
-                    setattr(link.tunnel, _TUNNEL[key], said)
+                    setattr(link.tunnel, _TUNNEL[key], setting)
     others = [line for line in lines if line not in tunnel_lines]
     if others:
         _columns(host, host.link(name), others, is_bridge=False)

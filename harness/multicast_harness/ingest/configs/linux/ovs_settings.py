@@ -30,15 +30,15 @@ _DEFAULT_VALUE = re.compile(
     r"(?:r?stp_enable|protected|fake_bridge)=false|(?:bond_(?:up|down)delay|ingress_policing_\w+)=0"
     r"|(?:admin|link)_state=up|(?:datapath_)?type=(?:system|internal)|.*=(?:\[\]|\{\}|)"
 )
-_BETWEEN = "--"
+_SEPARATOR = "--"
 
 
 def take_command(host: Host, words: Sequence[str]) -> Fate:
     """Parse the arguments of ``ovs-vsctl``, which may contain several commands separated by ``--``."""
     fates: list[Fate] = []
     part: list[str] = []
-    for word in (*words, _BETWEEN):
-        if word != _BETWEEN:
+    for word in (*words, _SEPARATOR):
+        if word != _SEPARATOR:
             part.append(word)
         elif part:
             fates.append(_command(host, part))

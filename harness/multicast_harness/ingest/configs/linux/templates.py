@@ -20,14 +20,14 @@ _RANGE = re.compile(r"range\( ?(\d{1,7}) ?(?:, ?(\d{1,7}) ?)?\)")
 _LIST = re.compile(r"\[([\w\s,.\"'-]*)\]")
 _NAME = re.compile(r"\$\{ ?(\w+) ?\}")
 _TEMPLATE = re.compile(r"^\s*(?:%|</?%|\$\{)")
-_MOST_LINES = 40_000
+_MAX_LINES = 40_000
 """The limit on generated lines per file, enough for a thousand ports with several lines each."""
 _NOTE = "this Mako template could not be expanded"
 
 
 def written_out(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Line]:
     """Yield the lines with all loops expanded. Generated lines keep their source line numbers."""
-    left, at = _MOST_LINES, 0
+    left, at = _MAX_LINES, 0
     while at < len(lines):
         line = lines[at]
         at += 1
@@ -41,14 +41,14 @@ def written_out(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Line]:
         body = lines[at:end]
         loop = _loop(line.text)
         lines_made = 0 if loop is None else loop.turns * len(body)
-        if loop is None or lines_made > left or any(_TEMPLATE.match(one.text) for one in body):
-            for one in lines[at - 1 : end + 1]:
-                if one.text.strip():
-                    ledger.doubt(one, _NOTE)
+        if loop is None or lines_made > left or any(_TEMPLATE.match(body_line.text) for body_line in body):
+            for skipped in lines[at - 1 : end + 1]:
+                if skipped.text.strip():
+                    ledger.doubt(skipped, _NOTE)
         else:
             left -= lines_made
-            for one in (line, *lines[end : end + 1]):
-                ledger.use(one)
+            for skipped in (line, *lines[end : end + 1]):
+                ledger.use(skipped)
             yield from loop.written_out(body)
         at = end + 1
 
@@ -103,22 +103,22 @@ def _loop(text: str) -> _Loop | None:
     if match is None:
         return None
     names = [name.strip() for name in match["names"].split(",")]
-    what = match["what"].strip()
+    iterable = match["what"].strip()
     if len(names) > 1:
-        if not (what.startswith("zip(") and what.endswith(")")):
+        if not (iterable.startswith("zip(") and iterable.endswith(")")):
             return None
-        what = what[4:-1]
+        iterable = iterable[4:-1]
     columns: list[Sequence[int | str]] = []
-    while what:
-        found = _RANGE.match(what) or _LIST.match(what)
+    while iterable:
+        found = _RANGE.match(iterable) or _LIST.match(iterable)
         if found is None:
             return None
         columns.append(_values(found))
-        what = what[found.end() :].lstrip(", ")
+        iterable = iterable[found.end() :].lstrip(", ")
     return _Loop(names=names, columns=columns) if len(columns) == len(names) else None
 
 
 def _values(found: re.Match[str]) -> Sequence[int | str]:
     if found[0].startswith("["):
-        return [one.strip(" \"'") for one in found[1].split(",") if one.strip()]
+        return [item.strip(" \"'") for item in found[1].split(",") if item.strip()]
     return range(int(found[1])) if found[2] is None else range(int(found[1]), int(found[2]))

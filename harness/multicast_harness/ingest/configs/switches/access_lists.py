@@ -13,18 +13,18 @@ from multicast_harness.ingest.configs.syntax.blocks import Statement
 
 _PROTOCOLS = {"igmp": {"igmp", "ip", "2"}, "UDP": {"udp", "ip", "17"}}
 """The protocols that a cluster needs, each with the access list keywords that match it."""
-_ANYBODY = "any"
+_ANY = "any"
 
 
 def access_lists(found: Iterable[Statement]) -> Mapping[str, Sequence[Sequence[str]]]:
     """Return the rules of each access list, keyed by the list's name or number."""
     lists: dict[str, list[Sequence[str]]] = {}
-    for one in found:
-        if one.begins("ip", "access-list"):
-            rules = lists.setdefault(one.words[-1], [])
-            rules.extend(_rule(child.words) for child in one.children if not child.begins("remark"))
-        elif one.begins("access-list") and len(one.words) > 2:
-            lists.setdefault(one.words[1], []).append(one.words[2:])
+    for statement in found:
+        if statement.begins("ip", "access-list"):
+            rules = lists.setdefault(statement.words[-1], [])
+            rules.extend(_rule(child.words) for child in statement.children if not child.begins("remark"))
+        elif statement.begins("access-list") and len(statement.words) > 2:
+            lists.setdefault(statement.words[1], []).append(statement.words[2:])
     return lists
 
 
@@ -43,9 +43,9 @@ def _rule(words: Sequence[str]) -> Sequence[str]:
 
 def _passes(rules: Sequence[Sequence[str]], protocol: str) -> bool:
     for action, *words in rules:
-        if not words or words[0] not in _PROTOCOLS[protocol] | {_ANYBODY}:
+        if not words or words[0] not in _PROTOCOLS[protocol] | {_ANY}:
             continue
-        if action == "permit" and words in ([_ANYBODY], [words[0], _ANYBODY, _ANYBODY]):
+        if action == "permit" and words in ([_ANY], [words[0], _ANY, _ANY]):
             return True
         if action == "deny" and not _is_to_unicast(words[1:]):
             return False
@@ -55,6 +55,6 @@ def _passes(rules: Sequence[Sequence[str]], protocol: str) -> bool:
 def _is_to_unicast(words: Sequence[str]) -> bool:
     """Return whether the destination of a rule is a unicast address."""
     addresses = [
-        word for word in (one.partition("/")[0] for one in words) if is_address(word) or word == _ANYBODY
+        word for word in (token.partition("/")[0] for token in words) if is_address(word) or word == _ANY
     ]
-    return addresses[-1:] not in ([], [_ANYBODY]) and not any(map(is_group, addresses))
+    return addresses[-1:] not in ([], [_ANY]) and not any(map(is_group, addresses))

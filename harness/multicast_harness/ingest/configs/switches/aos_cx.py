@@ -29,9 +29,9 @@ _GRAMMAR = Grammar(
 _HEADING = re.compile(
     r"!\s*(?:Version (?:Aruba)?(?:AOS|OS)-CX (?P<release>\S+)|Product Name +: (?P<product>.{1,80}))"
 )
-_SNOOPS_AS_SHIPPED = (10, 16)
+_SNOOPS_BY_DEFAULT_SINCE = (10, 16)
 _INTERFACE = re.compile(r"interface (vlan|lag|loopback|tunnel|vxlan) ?(\d\S*)")
-_OF_IP = ("mgmt", "vlan", "loopback", "tunnel", "vxlan")
+_LAYER3_INTERFACE = ("mgmt", "vlan", "loopback", "tunnel", "vxlan")
 _PORTS = {
     "forward": "forward_ports",
     "blocked": "blocked_ports",
@@ -50,7 +50,7 @@ _QUERIER: dict[tuple[str, ...], str] = {
 
 def _read(ledger: Ledger, device: Device) -> None:
     read_heading(ledger, device, _HEADING)
-    device.snooping.state, device.querier.state = _as_shipped(device), State.DEFAULT_DISABLED
+    device.snooping.state, device.querier.state = _default_state(device), State.DEFAULT_DISABLED
     read_each(sections(ledger, _GRAMMAR), _READERS, device, ledger)
     interfaces.give_addresses(device, is_needed=True)
 
@@ -58,15 +58,15 @@ def _read(ledger: Ledger, device: Device) -> None:
 # --- VLANs and their snooping -------------------------------------------------------------------------------
 
 
-def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
-    numbers = vlans(" ".join(one.words[1:]))
-    if numbers is None or one.is_no:
+def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
+    numbers = vlans(" ".join(statement.words[1:]))
+    if numbers is None or statement.is_no:
         return
-    ledger.use(one.line)
-    about(ledger, one, *map(vlan_subject, numbers))
+    ledger.use(statement.line)
+    about(ledger, statement, *map(vlan_subject, numbers))
     for number in numbers:
         vlan = device.vlan(number)
-        for child in one.children:
+        for child in statement.children:
             match child.words:
                 case ("name", _, *_):
                     vlan.name = interfaces.title(child)
@@ -101,56 +101,56 @@ def _snooping(groups: Groups, rest: tuple[str, ...], vlan: int, *, is_no: bool) 
     return True
 
 
-def _of_switch(device: Device, one: Statement, ledger: Ledger) -> None:
-    snooping = device.snooping if one.begins("ip") else device.mld.snooping
+def _global_setting(device: Device, statement: Statement, ledger: Ledger) -> None:
+    snooping = device.snooping if statement.begins("ip") else device.mld.snooping
     settings = snooping.settings
-    match one.words[3:]:
+    match statement.words[3:]:
         case ("all-vlans",):
-            snooping.state = _as_shipped(device) if one.is_no else State.ENABLED
+            snooping.state = _default_state(device) if statement.is_no else State.ENABLED
         case ("drop-unknown", *how):
-            settings["drop_unknown"] = False if one.is_no else how[0] if how else True
+            settings["drop_unknown"] = False if statement.is_no else how[0] if how else True
         case ("filter-unknown-mcast",):
-            settings["drop_unknown"] = not one.is_no
-        case ("fastlearn", which) if not one.is_no and (listed := ports.listed(which)) is not None:
+            settings["drop_unknown"] = not statement.is_no
+        case ("fastlearn", which) if not statement.is_no and (listed := ports.listed(which)) is not None:
             interfaces.add_ports(settings, "fast_learn", listed)
         case _:
             return
-    ledger.use(one.line)
+    ledger.use(statement.line)
 
 
-def _as_shipped(device: Device) -> State:
+def _default_state(device: Device) -> State:
     """Return the default snooping state for the release. Since 10.16, all VLANs snoop by default."""
     release = re.search(r"\b(\d{1,3})\.(\d{1,3})\b", device.release)
-    is_new = release is not None and (int(release[1]), int(release[2])) >= _SNOOPS_AS_SHIPPED
+    is_new = release is not None and (int(release[1]), int(release[2])) >= _SNOOPS_BY_DEFAULT_SINCE
     return State.ENABLED if is_new else State.DEFAULT_DISABLED
 
 
 # --- interfaces ---------------------------------------------------------------------------------------------
 
 
-def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
-    if (joined := _INTERFACE.match(" ".join(one.words))) is not None:
-        one.words = ("interface", *joined.groups(), *one.words[3:])
-    kind = one.words[1]
-    ledger.use(one.line)
+def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+    if (joined := _INTERFACE.match(" ".join(statement.words))) is not None:
+        statement.words = ("interface", *joined.groups(), *statement.words[3:])
+    kind = statement.words[1]
+    ledger.use(statement.line)
     if kind == "lag":
-        if len(one.words) == 2:
-            ledger.doubt(one.line, "the LAG number is missing")
+        if len(statement.words) == 2:
+            ledger.doubt(statement.line, "the LAG number is missing")
             return
-        lag = device.lag(f"lag {one.words[2]}")
+        lag = device.lag(f"lag {statement.words[2]}")
         lag.bundling = lag.bundling or "static"
-        if "multi-chassis" in one.words:
+        if "multi-chassis" in statement.words:
             lag.settings["multi_chassis"] = True
-    is_routed = kind in _OF_IP or any(
-        child.begins("ip", "address") and not child.is_no for child in one.children
+    is_routed = kind in _LAYER3_INTERFACE or any(
+        child.begins("ip", "address") and not child.is_no for child in statement.children
     )
     if is_routed:
-        _routed(device, one, ledger)
+        _routed(device, statement, ledger)
         return
-    for name in (f"lag {one.words[2]}",) if kind == "lag" else ports.listed(kind) or (kind,):
+    for name in (f"lag {statement.words[2]}",) if kind == "lag" else ports.listed(kind) or (kind,):
         port = device.lag(name) if kind == "lag" else device.port(name)
-        about(ledger, one, name)
-        for child in one.children:
+        about(ledger, statement, name)
+        for child in statement.children:
             if _of_port(device, port, child):
                 ledger.use(child.line)
 
@@ -196,15 +196,15 @@ def _of_vlans(device: Device, port: Port, child: Statement) -> bool:
     return True
 
 
-def _routed(device: Device, one: Statement, ledger: Ledger) -> None:
-    name = " ".join(one.words[1:3])
+def _routed(device: Device, statement: Statement, ledger: Ledger) -> None:
+    name = " ".join(statement.words[1:3])
     found = device.routed.setdefault(name, Routed(name=name))
-    numbers = vlans(one.words[2]) if name.startswith("vlan ") else None
+    numbers = vlans(statement.words[2]) if name.startswith("vlan ") else None
     if numbers:
         found.vlan = numbers[0]
         device.named.add(found.vlan)
-    about(ledger, one, found.subject)
-    for child in one.children:
+    about(ledger, statement, found.subject)
+    for child in statement.children:
         is_known = interfaces.take_routed(found, child)
         for groups, words in ((device, ("ip", "igmp")), (device.mld, ("ipv6", "mld"))):
             if (rest := child.after(*words)) is not None and not is_known and found.vlan is not None:
@@ -249,8 +249,8 @@ _READERS = (
     (("hostname",), interfaces.read_hostname),
     (("vlan",), _vlan),
     (("interface",), _interface),
-    (("ip", "igmp", "snooping"), _of_switch),
-    (("ipv6", "mld", "snooping"), _of_switch),
+    (("ip", "igmp", "snooping"), _global_setting),
+    (("ipv6", "mld", "snooping"), _global_setting),
 )
 
 PLATFORMS = (

@@ -39,7 +39,7 @@ _KINDS = (
     *("FortyGigabitEthernet", "HundredGigE", "Vlan", "Port-channel", "Loopback", "Management"),
 )
 _TUNNEL = re.compile(r"^(?:nve|vxlan)", re.IGNORECASE)
-_OF_IP = re.compile(r"^(?:loopback|management|mgmt|tunnel|vasi|null)", re.IGNORECASE)
+_LAYER3_INTERFACE = re.compile(r"^(?:loopback|management|mgmt|tunnel|vasi|null)", re.IGNORECASE)
 _IGMP, _MLD = ("ip", "igmp", "snooping"), ("ipv6", "mld", "snooping")
 _MAX_KEYWORDS = 8
 _SUBINTERFACE = re.compile(r"\.\d+$")
@@ -86,16 +86,16 @@ def read_statements(device: Device, found: Sequence[Statement], ledger: Ledger) 
     """Parse IOS-style statements. The caller must already have set the default snooping state."""
     device.querier.state = State.DEFAULT_DISABLED
     _note_defaults(found, ledger)
-    read_each((one for one in found if not one.is_default), _READERS, device, ledger)
-    for one in found:
-        if one.begins("ip", "multicast-routing") or one.begins("ipv6", "multicast-routing"):
-            ledger.assess(one.line, Impact.ON_CHANGE, "PIM interfaces are assumed to run IGMP and MLD")
-        if one.begins("ipv6", "multicast-routing") and not one.is_no:
+    read_each((statement for statement in found if not statement.is_default), _READERS, device, ledger)
+    for statement in found:
+        if statement.begins("ip", "multicast-routing") or statement.begins("ipv6", "multicast-routing"):
+            ledger.assess(statement.line, Impact.ON_CHANGE, "PIM interfaces are assumed to run IGMP and MLD")
+        if statement.begins("ipv6", "multicast-routing") and not statement.is_no:
             for routed in device.routed.values():
                 routed.runs_mld = True  # applies only to interfaces with IPv6
     _take_policies(device, found, ledger)
-    _judge_lists(device, found, ledger)
-    _keep_to_groups(device)
+    _check_access_lists(device, found, ledger)
+    _restrict_to_trunk_groups(device)
 
 
 def _note_defaults(block: Sequence[Statement], ledger: Ledger) -> None:
@@ -116,24 +116,24 @@ def _take_policies(device: Device, found: Sequence[Statement], ledger: Ledger) -
     """Take the MTU of all ports from the system's ``network-qos`` policy (Nexus 3000 and 5000)."""
     applied = {
         child.words[-1]
-        for one in found
-        for child in one.children
-        if one.begins("system", "qos") and child.begins("service-policy", "type", "network-qos")
+        for statement in found
+        for child in statement.children
+        if statement.begins("system", "qos") and child.begins("service-policy", "type", "network-qos")
     }
-    for one in found:
-        if one.begins("policy-map", "type", "network-qos"):
-            for child in every(one.children):
-                if child.begins("mtu") and one.words[-1] in applied:
+    for statement in found:
+        if statement.begins("policy-map", "type", "network-qos"):
+            for child in every(statement.children):
+                if child.begins("mtu") and statement.words[-1] in applied:
                     device.mtu = max(device.mtu or 0, interfaces.whole(child.words[1:]) or 0) or None
                     ledger.use(child.line)
 
 
-def _judge_lists(device: Device, found: Sequence[Statement], ledger: Ledger) -> None:
+def _check_access_lists(device: Device, found: Sequence[Statement], ledger: Ledger) -> None:
     """Flag the access lists on switch ports that may drop multicast, which scenarios cannot model."""
     lists = access_lists(found)
-    for one in found:
-        if one.begins("interface") and one.rest in device.ports:
-            for child in one.children:
+    for statement in found:
+        if statement.begins("interface") and statement.rest in device.ports:
+            for child in statement.children:
                 if child.begins("ip", "access-group") and not child.is_no and len(child.words) > 2:
                     name = child.words[2]
                     ledger.set_topic(child.line, AssumptionTopic.MULTICAST_CONTROL)
@@ -146,7 +146,7 @@ def _judge_lists(device: Device, found: Sequence[Statement], ledger: Ledger) -> 
                         ledger.assess(child.line, Impact.ON_CHANGE, "access lists are not modelled")
 
 
-def _keep_to_groups(device: Device) -> None:
+def _restrict_to_trunk_groups(device: Device) -> None:
     """Restrict each VLAN that has trunk groups to the trunks in those groups (Arista)."""
     kept = [vlan for vlan in device.vlans.values() if vlan.trunk_groups]
     for port in (*device.ports.values(), *device.lags.values()) if kept else ():
@@ -159,18 +159,18 @@ def _keep_to_groups(device: Device) -> None:
 # --- the switch ---------------------------------------------------------------------------------------------
 
 
-def _version(device: Device, one: Statement, ledger: Ledger) -> None:
-    device.release = one.rest
-    ledger.use(one.line)
+def _version(device: Device, statement: Statement, ledger: Ledger) -> None:
+    device.release = statement.rest
+    ledger.use(statement.line)
 
 
-def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
-    if one.begins("vlan", "configuration"):
-        _vlan_configuration(device, one, ledger)
+def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
+    if statement.begins("vlan", "configuration"):
+        _vlan_configuration(device, statement, ledger)
         return
-    for number in interfaces.declared(device, one, " ".join(one.words[1:]), ledger):
+    for number in interfaces.declared(device, statement, " ".join(statement.words[1:]), ledger):
         vlan = device.vlan(number)
-        for child in one.children:
+        for child in statement.children:
             if child.begins("name"):
                 vlan.name = child.rest
                 ledger.use(child.line)
@@ -182,16 +182,16 @@ def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
                 ledger.use(child.line)
 
 
-def _vlan_configuration(device: Device, one: Statement, ledger: Ledger) -> None:
+def _vlan_configuration(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse a ``vlan configuration`` block, where NX-OS keeps per-VLAN snooping settings."""
-    numbers = vlans(" ".join(one.words[2:]))
+    numbers = vlans(" ".join(statement.words[2:]))
     if numbers is None:
-        ledger.doubt(one.line, "expected a valid VLAN list")
+        ledger.doubt(statement.line, "expected a valid VLAN list")
         return
-    ledger.use(one.line)
+    ledger.use(statement.line)
     device.named.update(numbers)
-    about(ledger, one, *map(vlan_subject, numbers))
-    for child in one.children:
+    about(ledger, statement, *map(vlan_subject, numbers))
+    for child in statement.children:
         for words, groups in ((_IGMP, device), (_MLD, device.mld)):
             rest = child.after(*words)
             taken = [_set(groups, rest, number, is_no=child.is_no) for number in numbers if rest is not None]
@@ -199,20 +199,20 @@ def _vlan_configuration(device: Device, one: Statement, ledger: Ledger) -> None:
                 ledger.use(child.line)
 
 
-def _snooping(device: Device, one: Statement, ledger: Ledger) -> None:
+def _snooping(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse ``ip igmp snooping`` or ``ipv6 mld snooping``, either global or with ``vlan V``."""
-    groups, rest = device if one.begins(*_IGMP) else device.mld, one.words[3:]
+    groups, rest = device if statement.begins(*_IGMP) else device.mld, statement.words[3:]
     if rest[:1] != ("vlan",):
-        taken = [_set(groups, rest, None, is_no=one.is_no)]
+        taken = [_set(groups, rest, None, is_no=statement.is_no)]
     elif (numbers := vlans("".join(rest[1:2]))) is None:
-        ledger.doubt(one.line, "expected a valid VLAN list")
+        ledger.doubt(statement.line, "expected a valid VLAN list")
         return
     else:
         device.named.update(numbers)
-        ledger.about(one.line, *map(vlan_subject, numbers))
-        taken = [_set(groups, rest[2:], number, is_no=one.is_no) for number in numbers]
+        ledger.about(statement.line, *map(vlan_subject, numbers))
+        taken = [_set(groups, rest[2:], number, is_no=statement.is_no) for number in numbers]
     if all(taken):
-        ledger.use(one.line)
+        ledger.use(statement.line)
 
 
 def _set(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool) -> bool:
@@ -268,18 +268,18 @@ def _querier(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: 
 # --- interfaces ---------------------------------------------------------------------------------------------
 
 
-def _interfaces(device: Device, one: Statement, ledger: Ledger) -> None:
+def _interfaces(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse a block such as ``interface Gi1/0/1`` or ``interface range Gi1/0/1 - 4, Gi1/0/9``."""
-    if _TUNNEL.match(one.rest):
+    if _TUNNEL.match(statement.rest):
         return
-    if one.is_no:
-        ledger.doubt(one.line, "removing an interface is not modelled")
+    if statement.is_no:
+        ledger.doubt(statement.line, "removing an interface is not modelled")
         return
-    ledger.use(one.line)
-    _note_defaults(one.children, ledger)
-    children = [child for child in one.children if not child.is_default]
-    for name in _listed(one.rest):
-        about(ledger, one, _interface(device, name, children, ledger))
+    ledger.use(statement.line)
+    _note_defaults(statement.children, ledger)
+    children = [child for child in statement.children if not child.is_default]
+    for name in _listed(statement.rest):
+        about(ledger, statement, _interface(device, name, children, ledger))
 
 
 def _listed(text: str) -> Iterator[str]:
@@ -294,17 +294,17 @@ def _listed(text: str) -> Iterator[str]:
         yield text
 
 
-def _in_full(name: str) -> str:
+def _expand_abbreviations(name: str) -> str:
     """Expand an abbreviated interface name, for example ``gi1/0/1`` to ``GigabitEthernet1/0/1``."""
     short = _SHORT.fullmatch(name)
     kind = short["kind"].lower() if short is not None else ""
-    full = next((one for one in _KINDS if kind and one.lower().startswith(kind)), kind)
+    full = next((candidate for candidate in _KINDS if kind and candidate.lower().startswith(kind)), kind)
     return f"{full}{short['number']}" if short is not None and len(full) > len(kind) else name
 
 
 def _interface(device: Device, name: str, children: Sequence[Statement], ledger: Ledger) -> str:
     """Parse the lines of one interface, and return the subject of those lines."""
-    name = _in_full(name)
+    name = _expand_abbreviations(name)
     if (lag := _LAG.match(name)) is not None:
         name = device.lag(_lag(device, lag[1])).name
     if _is_routed(name, children):
@@ -319,7 +319,7 @@ def _interface(device: Device, name: str, children: Sequence[Statement], ledger:
 
 def _is_routed(name: str, children: Sequence[Statement]) -> bool:
     """Return whether an interface is a layer 3 interface, based on its name or its settings."""
-    if _SVI.match(name) or _OF_IP.match(name) or _SUBINTERFACE.search(name):
+    if _SVI.match(name) or _LAYER3_INTERFACE.match(name) or _SUBINTERFACE.search(name):
         return True
     for child in children:
         if child.words == ("switchport",):
@@ -374,25 +374,25 @@ def _is_lacp(mode: Sequence[str]) -> bool:
     return mode[:1] == ["mode"] and mode[1:2] != ["on"]
 
 
-def _mld(device: Device, one: Statement, ledger: Ledger) -> None:
+def _mld(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse Arista's ``mld snooping`` block, which lists the VLANs with MLD snooping."""
-    ledger.use(one.line)
-    for child in one.children:
+    ledger.use(statement.line)
+    for child in statement.children:
         for number in vlans(child.rest) or () if child.begins("vlan") else ():
             device.named.add(number)
             device.mld.snooping.of(number).state = state(not child.is_no)
             ledger.use(child.line)
 
 
-def _system_mtu(device: Device, one: Statement, ledger: Ledger) -> None:
+def _system_mtu(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse a line such as ``system mtu 9198``.
 
     Older switches add ``jumbo`` for gigabit ports and ``routing`` for routed ports.
     """
-    if one.words[2:3] != ("routing",):
-        size = interfaces.whole(one.words[3 if one.words[2:3] == ("jumbo",) else 2 :])
+    if statement.words[2:3] != ("routing",):
+        size = interfaces.whole(statement.words[3 if statement.words[2:3] == ("jumbo",) else 2 :])
         device.mtu = max(device.mtu or 0, size or 0) or None
-    ledger.use(one.line)
+    ledger.use(statement.line)
 
 
 _READERS = (
@@ -408,7 +408,7 @@ _READERS = (
 )
 
 _INTERFACE = r"int(?:erface)? (?:range )?(?:Fast|(?:Ten)?Gigabit|\w+GigE|Port-channel|Vlan)[\w/., -]*$"
-_OF_EOS = (
+_EOS_MARKS = (
     r"interface (?:Ethernet|Management)\d+$|\S{1,60}\(config-if-(?:Et|Vl|Po)"
     r"|daemon |service routing protocols model|mlag conf"
 )
@@ -444,7 +444,7 @@ PLATFORMS = (
         marks=(
             r"!RANCID-CONTENT-TYPE: arista|! device: .*EOS-|! (?:Command|boot system).*(?:EOS|flash:)",
             r"transceiver qsfp default-mode|switchport default mode routed|management (?:ssh|api|console)\b",
-            _OF_EOS,
+            _EOS_MARKS,
         ),
     ),
 )

@@ -31,30 +31,35 @@ def _read(ledger: Ledger, device: Device) -> None:
     found = statements(ledger)
     device.snooping.state = State.DEFAULT_DISABLED
     read_statements(device, found, ledger)
-    _pass_over_header(ledger)
+    _skip_header(ledger)
     filters = False
-    for one in found:
-        if one.begins(*_FILTERING):
-            filters = not one.is_no
-            ledger.use(one.line)
-        elif one.begins("port", "jumbo-frame"):
-            device.mtu = None if one.is_no else _JUMBO
-            ledger.use(one.line)
-        elif one.begins("vlan", "database"):
-            ledger.use(one.line)
-        elif one.begins("interface"):
-            _interface(device, one, ledger)
+    for statement in found:
+        if statement.begins(*_FILTERING):
+            filters = not statement.is_no
+            ledger.use(statement.line)
+        elif statement.begins("port", "jumbo-frame"):
+            device.mtu = None if statement.is_no else _JUMBO
+            ledger.use(statement.line)
+        elif statement.begins("vlan", "database"):
+            ledger.use(statement.line)
+        elif statement.begins("interface"):
+            _interface(device, statement, ledger)
     for groups in (device, device.mld):
-        _settle(groups, filters=filters)
+        _apply_global_state(groups, filters=filters)
     for vlan, querier in device.querier.vlans.items():
         interval = next(
-            (one.settings.get("igmp_interval") for one in device.routed.values() if one.vlan == vlan), None
+            (
+                interface.settings.get("igmp_interval")
+                for interface in device.routed.values()
+                if interface.vlan == vlan
+            ),
+            None,
         )
         if interval is not None:
             querier.settings.setdefault("interval", interval)
 
 
-def _pass_over_header(ledger: Ledger) -> None:
+def _skip_header(ledger: Ledger) -> None:
     """Skip the file header, which repeats the host name and the firmware version and ends with ``@``."""
     texts = [line.text.strip() for line in ledger.lines]
     start = texts.index(_HEADER) if _HEADER in texts else len(texts)
@@ -67,7 +72,7 @@ def _pass_over_header(ledger: Ledger) -> None:
             ledger.assess(line, Impact.ON_CHANGE, "the firmware version and system mode are not modelled")
 
 
-def _settle(groups: Groups, *, filters: bool) -> None:
+def _apply_global_state(groups: Groups, *, filters: bool) -> None:
     """Leave per-VLAN snooping and queriers enabled only if the global settings also allow them."""
     for feature, needs in ((groups.snooping, filters), (groups.querier, True)):
         if feature.vlans:
@@ -75,11 +80,13 @@ def _settle(groups: Groups, *, filters: bool) -> None:
             feature.state = State.DEFAULT_DISABLED if is_on else State.DISABLED
 
 
-def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
+def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
     numbers: Sequence[int] = (
-        vlans(one.words[2]) or () if one.begins("interface", "vlan") and one.words[2:] else ()
+        vlans(statement.words[2]) or ()
+        if statement.begins("interface", "vlan") and statement.words[2:]
+        else ()
     )
-    for child in one.children:
+    for child in statement.children:
         if child.begins("name"):
             for number in numbers:
                 device.vlan(number).name = title(child)

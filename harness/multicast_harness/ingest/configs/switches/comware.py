@@ -48,7 +48,7 @@ _SWITCHES = {
     "report-suppress": "report_suppression",
     "send-query": "asks_after_topology_change",
 }
-_OF_BOTH = ("version", "robustness")
+_SHARED_WITH_QUERIER = ("version", "robustness")
 """Snooping settings that also apply to the querier."""
 _OPTIONS = {
     "special-query": "group_query_source",
@@ -63,29 +63,31 @@ def _read(ledger: Ledger, device: Device) -> None:
     device.querier.state = State.DEFAULT_DISABLED
     device.snooping.settings["feature"] = State.DEFAULT_DISABLED.value
     _about(device, ledger)
-    for one in views(ledger):
-        match one.words:
-            case ("sysname", *_) if device.host and one.rest != device.host:
-                ledger.doubt(one.line, ANOTHER)
+    for statement in views(ledger):
+        match statement.words:
+            case ("sysname", *_) if device.host and statement.rest != device.host:
+                ledger.doubt(statement.line, ANOTHER)
                 break
             case ("sysname", *_):
-                device.host = "" if one.is_no else one.rest
-                ledger.use(one.line)
+                device.host = "" if statement.is_no else statement.rest
+                ledger.use(statement.line)
             case ("version", *_):
-                device.release = device.release or one.rest
-                ledger.use(one.line)
+                device.release = device.release or statement.rest
+                ledger.use(statement.line)
             case ("vlan", *which):
-                _vlan(device, one, " ".join(which), ledger)
+                _vlan(device, statement, " ".join(which), ledger)
             case ("igmp-snooping" | "mld-snooping" as word, *rest):
-                _system(_groups(device, word), one, rest, ledger)
+                _system(_groups(device, word), statement, rest, ledger)
             case ("interface", *_):
-                read_interface(device, one, ledger)
+                read_interface(device, statement, ledger)
             case ("multicast", "routing" | "routing-enable", *_):
                 ledger.assess(
-                    one.line, Impact.ON_CHANGE, "interfaces with IGMP enabled are assumed to send queries"
+                    statement.line,
+                    Impact.ON_CHANGE,
+                    "interfaces with IGMP enabled are assumed to send queries",
                 )
-    _settle(device)
-    _settle(device.mld)
+    _apply_global_state(device)
+    _apply_global_state(device.mld)
 
 
 def _groups(device: Device, word: str) -> Groups:
@@ -102,7 +104,7 @@ def _about(device: Device, ledger: Ledger) -> None:
             device.release = text.partition("Comware Software, Version ")[2]
 
 
-def _settle(groups: Groups) -> None:
+def _apply_global_state(groups: Groups) -> None:
     """Mark the settings that have no effect.
 
     These are per-VLAN snooping that the system view disables, and queriers in VLANs without snooping. The
@@ -110,15 +112,15 @@ def _settle(groups: Groups) -> None:
     the global line is assumed to be truncated.
     """
     allowed = groups.snooping.settings.get("feature") != State.DISABLED.value
-    for one in groups.snooping.vlans.values():
-        if one.state is State.ENABLED and not allowed:
-            one.state = State.WITHOUT_EFFECT
+    for vlan_feature in groups.snooping.vlans.values():
+        if vlan_feature.state is State.ENABLED and not allowed:
+            vlan_feature.state = State.WITHOUT_EFFECT
     for number, querier in groups.querier.vlans.items():
         snooping = groups.snooping.vlans.get(number, groups.snooping)
         follows = groups.snooping if snooping.state is State.UNKNOWN else snooping
         if querier.state is State.ENABLED and not follows.state.is_on:
             querier.state = State.WITHOUT_EFFECT
-        for name in _OF_BOTH if querier.state is State.ENABLED else ():
+        for name in _SHARED_WITH_QUERIER if querier.state is State.ENABLED else ():
             if name in snooping.settings:
                 querier.settings.setdefault(name, snooping.settings[name])
 
@@ -126,9 +128,9 @@ def _settle(groups: Groups) -> None:
 # --- VLANs and snooping -------------------------------------------------------------------------------------
 
 
-def _vlan(device: Device, one: Statement, which: str, ledger: Ledger) -> None:
-    numbers = interfaces.declared(device, one, which.removeprefix("batch").strip(), ledger)
-    for child in one.children if numbers else ():
+def _vlan(device: Device, statement: Statement, which: str, ledger: Ledger) -> None:
+    numbers = interfaces.declared(device, statement, which.removeprefix("batch").strip(), ledger)
+    for child in statement.children if numbers else ():
         if _in_vlan(device, child, numbers):
             ledger.use(child.line)
 
@@ -142,7 +144,7 @@ def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
                 if child.words[0] == "name" or not vlan.name:
                     vlan.name = child.rest
         case ("igmp-snooping" | "mld-snooping" as word, *rest) if rest:
-            return _in_each(_groups(device, word), child, rest, numbers)
+            return _in_vlans(_groups(device, word), child, rest, numbers)
         case ("multicast", "drop-unknown") | ("unknown-multicast", "discard"):
             for number in numbers:
                 device.snooping.of(number).settings["drop_unknown"] = not child.is_no
@@ -158,23 +160,23 @@ def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
     return True
 
 
-def _system(groups: Groups, one: Statement, rest: list[str], ledger: Ledger) -> None:
+def _system(groups: Groups, statement: Statement, rest: list[str], ledger: Ledger) -> None:
     """Parse ``igmp-snooping`` or ``mld-snooping`` in the system view.
 
     The command opens a separate view, except on VRP, where it is a single line.
     """
     if rest in ([], ["enable"]):
-        groups.snooping.settings["feature"] = state(not one.is_no).value
-        groups.snooping.state = State.DISABLED if one.is_no else groups.snooping.state
-        ledger.use(one.line)
-    elif _snooping(groups, one, rest, None):
-        ledger.use(one.line)
-    for child in one.children:
+        groups.snooping.settings["feature"] = state(not statement.is_no).value
+        groups.snooping.state = State.DISABLED if statement.is_no else groups.snooping.state
+        ledger.use(statement.line)
+    elif _snooping(groups, statement, rest, None):
+        ledger.use(statement.line)
+    for child in statement.children:
         if _in_snooping(groups, child):
             ledger.use(child.line)
         else:
-            ledger.doubt(child.line, f"unrecognised command in the {one.words[0]} view")
-            ledger.set_topic(child.line, topic_of_keyword(one.words[0]))
+            ledger.doubt(child.line, f"unrecognised command in the {statement.words[0]} view")
+            ledger.set_topic(child.line, topic_of_keyword(statement.words[0]))
 
 
 def _in_snooping(groups: Groups, child: Statement) -> bool:
@@ -187,15 +189,15 @@ def _in_snooping(groups: Groups, child: Statement) -> bool:
         return _snooping(groups, child, words, None)
     at = words.index("vlan")
     numbers = vlans(" ".join(words[at + 1 :]))
-    return numbers is not None and _in_each(groups, child, words[:at], numbers)
+    return numbers is not None and _in_vlans(groups, child, words[:at], numbers)
 
 
-def _in_each(groups: Groups, one: Statement, rest: list[str], numbers: Sequence[int]) -> bool:
-    found = [_snooping(groups, one, rest, number) for number in numbers]
+def _in_vlans(groups: Groups, statement: Statement, rest: list[str], numbers: Sequence[int]) -> bool:
+    found = [_snooping(groups, statement, rest, number) for number in numbers]
     return all(found)
 
 
-def _snooping(groups: Groups, one: Statement, rest: list[str], vlan: int | None) -> bool:
+def _snooping(groups: Groups, statement: Statement, rest: list[str], vlan: int | None) -> bool:
     """Parse the arguments of ``igmp-snooping`` or ``mld-snooping`` for one VLAN or for the switch.
 
     Return False if they are unknown.
@@ -206,25 +208,25 @@ def _snooping(groups: Groups, one: Statement, rest: list[str], vlan: int | None)
         groups.named.add(vlan)
     match rest:
         case ["enable"]:
-            snooping.state = state(not one.is_no)
+            snooping.state = state(not statement.is_no)
         case ["disable"]:
             snooping.state = State.DISABLED
         case ["querier"] | ["querier", "enable"]:
-            querier.state = state(not one.is_no)
+            querier.state = state(not statement.is_no)
         case ["general-query", "source-ip", address, *_] | ["send-query", "source-address", address]:
-            _address(querier, address, is_no=one.is_no)
+            _address(querier, address, is_no=statement.is_no)
         case ["query", word, value] if word in _QUERY:
             return _number(querier.settings, _QUERY[word], value)
         case [word, *_] if word in _OPTIONS:
-            snooping.settings[_OPTIONS[word]] = not one.is_no
+            snooping.settings[_OPTIONS[word]] = not statement.is_no
         case [word] | [word, "enable"] if word in _SWITCHES:
-            snooping.settings[_SWITCHES[word]] = not one.is_no
+            snooping.settings[_SWITCHES[word]] = not statement.is_no
         case [word, value, *_] if word in _QUERIER:
             return _number(querier.settings, _QUERIER[word], value)
         case [word, value, *_] if word in _SNOOPING:
             return _number(snooping.settings, _SNOOPING[word], value)
         case _:
-            return one.is_no and rest[0] in {**_QUERIER, **_SNOOPING}
+            return statement.is_no and rest[0] in {**_QUERIER, **_SNOOPING}
     return True
 
 
@@ -250,7 +252,7 @@ _LINES = (
     r"|\[[~*]?[\w.-]{1,60}-(?:vlan\d|\w*Ethernet\d)"
 )
 _OTHERS = r"snmp-agent$|user-interface |local-user \w+(?: |$)|header (?:motd|login|shell) |undo "
-_OF_VRP = (
+_VRP_MARKS = (
     r"sysname |return$|!Software Version V\d|vlan batch \d|interface (?:Vlanif|Eth-Trunk|XGig|MEth|\d+GE)"
     r"|port trunk allow-pass vlan |port default vlan |eth-trunk \d"
 )
@@ -283,7 +285,7 @@ PLATFORMS = (
         packet=_JUMBO,
         read=_read,
         marks=(
-            _OF_VRP,
+            _VRP_MARKS,
             r"port link-type |undo portswitch|igmp-snooping|\[[~*]?[\w.-]{1,60}-(?:vlan\d|\w*Ethernet\d)",
             _OTHERS,
         ),

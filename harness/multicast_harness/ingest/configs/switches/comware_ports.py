@@ -18,17 +18,17 @@ from multicast_harness.ingest.configs.syntax.blocks import Statement
 
 _VLAN = re.compile(r"^vlan(?:-interface|if)(?P<vlan>\d{1,4})$", re.IGNORECASE)
 _LAG = re.compile(r"^(?:bridge-aggregation|route-aggregation|eth-trunk)\d+$", re.IGNORECASE)
-_OF_IP = re.compile(
+_LAYER3_INTERFACE = re.compile(
     r"^(?:loopback|inloop|null|tunnel|m-|meth|nve|vsi-interface|route-aggregation|virtual|aux|cellular"
     r"|dialer)|\.\d+$",
     re.IGNORECASE,
 )
 _ALL = "all"
-_LONGEST_FRAME = 1536
+_MAX_STANDARD_FRAME = 1536
 """The maximum frame size in bytes when jumbo frames are disabled."""
-_MOST_GROUPS = 100
+_MAX_GROUPS = 100
 """The limit on the number of static groups, and of VLANs, in one line."""
-_LONGEST_LIST = 2000
+_MAX_LIST_LENGTH = 2000
 """The maximum length of a port list in characters."""
 
 
@@ -86,7 +86,7 @@ def read_interface(device: Device, one: Statement, ledger: Ledger) -> None:
 
 
 def _is_routed(name: str, children: Sequence[Statement]) -> bool:
-    if _VLAN.match(name) or _OF_IP.search(name):
+    if _VLAN.match(name) or _LAYER3_INTERFACE.search(name):
         return True
     if any(child.begins("eth-trunk") or child.begins("port", "link-aggregation") for child in children):
         return False
@@ -110,7 +110,7 @@ def _in_port(device: Device, port: Port, child: Statement) -> bool:
             port.is_down = not child.is_no
         case ("jumboframe", "enable", *size):
             is_told = size and size[0].isdecimal() and not child.is_no
-            port.mtu = int(size[0][:9]) if is_told else _LONGEST_FRAME if child.is_no else None
+            port.mtu = int(size[0][:9]) if is_told else _MAX_STANDARD_FRAME if child.is_no else None
         case ("port", "link-aggregation", "group", number, *_) | ("eth-trunk", number, *_) if not child.is_no:
             kind = "Eth-Trunk" if child.words[0] == "eth-trunk" else "Bridge-Aggregation"
             port.lag, port.mode = f"{kind}{number}", "member"
@@ -149,7 +149,7 @@ def _in_table(groups: Groups, port: Port, rest: Sequence[str], *, is_no: bool) -
             fits = [_add_router_port(groups.snooping.of(number).settings, port.name) for number in numbers]
             return all(fits)
         case ["static-group" | "host-join", *which] if numbers and not is_no:
-            found = _listed_groups(which) if len(numbers) < _MOST_GROUPS else []
+            found = _listed_groups(which) if len(numbers) < _MAX_GROUPS else []
             groups.static_groups.extend(
                 StaticGroup(group=group, vlan=number, ports=(port.name,))
                 for group in found
@@ -167,7 +167,7 @@ def _in_table(groups: Groups, port: Port, rest: Sequence[str], *, is_no: bool) -
 def _add_router_port(settings: Settings, name: str) -> bool:
     """Append a port to the router port list. Return False if the list is full."""
     before = str(settings.get("router_ports", ""))
-    if len(before) > _LONGEST_LIST:
+    if len(before) > _MAX_LIST_LENGTH:
         return False
     settings["router_ports"] = f"{before}, {name}" if before else name
     return True
@@ -183,7 +183,7 @@ def _listed_groups(words: Sequence[str]) -> list[str]:
         last = int(ip_address(words[2])) if words[1:2] == ["to"] else first
     except (ValueError, IndexError):
         return []
-    if last - first >= _MOST_GROUPS:
+    if last - first >= _MAX_GROUPS:
         return []
     return [str(ip_address(number)) for number in range(first, last + 1)]
 
@@ -198,11 +198,11 @@ def _vlans(device: Device, port: Port, rest: Sequence[str], *, is_no: bool) -> b
         case ["link-mode", _]:
             pass
         case ["access" | "default", "vlan", *vlan]:
-            port.vlan = None if is_no else _one(device, vlan)
+            port.vlan = None if is_no else _single_vlan(device, vlan)
             port.mode = "access" if port.mode == "default" else port.mode
             return is_no or port.vlan is not None
         case ["trunk" | "hybrid", "pvid", *_]:
-            port.native = None if is_no else _one(device, rest[-1:])
+            port.native = None if is_no else _single_vlan(device, rest[-1:])
         case ["trunk", "permit" | "allow-pass", "vlan", *which]:
             return _allow(device, port, which, is_no=is_no)
         case ["hybrid", "tagged" | "untagged", "vlan", *which]:
@@ -214,7 +214,7 @@ def _vlans(device: Device, port: Port, rest: Sequence[str], *, is_no: bool) -> b
     return True
 
 
-def _one(device: Device, words: Sequence[str]) -> int | None:
+def _single_vlan(device: Device, words: Sequence[str]) -> int | None:
     numbers = vlans(" ".join(words))
     device.named.update(numbers or ())
     return numbers[0] if numbers else None
@@ -269,7 +269,7 @@ def _take_routed(device: Device, found: Routed, child: Statement) -> bool:
         case ("port", "link-mode", "route") | ("portswitch",) | ("jumboframe", *_):
             pass
         case ("vlan-type", "dot1q", *_) | ("dot1q", "termination", "vid", *_):
-            found.vlan = _one(device, child.words[-1:])
+            found.vlan = _single_vlan(device, child.words[-1:])
         case _:
             return False
     return True

@@ -28,7 +28,7 @@ _GRAMMAR = Grammar(
     ),
 )
 _HEADING = re.compile(r"! Version (?P<release>\d\S{1,30})")
-_SNOOPS_AS_SHIPPED = (10, 4, 3)
+_SNOOPS_BY_DEFAULT_SINCE = (10, 4, 3)
 _OS10_HEADER = 32
 """The number of bytes by which an OS10 MTU must exceed the IP packet size."""
 _INTERFACE = re.compile(r"interface (?:range )?(?P<kind>[A-Za-z-]+) ?(?P<which>[\d/:,. -]+)(?:\s+[!#].*)?$")
@@ -65,7 +65,9 @@ def _read_os10(ledger: Ledger, device: Device) -> None:
             port.native, port.vlan = port.vlan or port.native, None
     if device.snooping.state is State.UNKNOWN:
         release = tuple(int(part) for part in re.findall(r"\d{1,5}", device.release)[:3])
-        device.snooping.state = State.DEFAULT_ENABLED if release >= _SNOOPS_AS_SHIPPED else State.UNKNOWN
+        device.snooping.state = (
+            State.DEFAULT_ENABLED if release >= _SNOOPS_BY_DEFAULT_SINCE else State.UNKNOWN
+        )
 
 
 def _read(ledger: Ledger, device: Device) -> None:
@@ -75,28 +77,28 @@ def _read(ledger: Ledger, device: Device) -> None:
     interfaces.give_addresses(device, is_needed=True)
 
 
-def _snooping(device: Device, one: Statement, ledger: Ledger) -> None:
-    snooping = device.snooping if one.begins("ip") else device.mld.snooping
-    match one.words[3:]:
+def _snooping(device: Device, statement: Statement, ledger: Ledger) -> None:
+    snooping = device.snooping if statement.begins("ip") else device.mld.snooping
+    match statement.words[3:]:
         case ("enable",) | ():
-            snooping.state = state(not one.is_no)
+            snooping.state = state(not statement.is_no)
         case ("flood",):
-            snooping.settings["flood_unregistered"] = not one.is_no
+            snooping.settings["flood_unregistered"] = not statement.is_no
         case _:
             return
-    ledger.use(one.line)
+    ledger.use(statement.line)
 
 
-def _flood_restrict(device: Device, one: Statement, ledger: Ledger) -> None:
+def _flood_restrict(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse OS10's ``flood-restrict``. Unless it is negated, unknown groups go only to router ports."""
-    device.snooping.settings["flood_unregistered"] = one.is_no
-    ledger.use(one.line)
+    device.snooping.settings["flood_unregistered"] = statement.is_no
+    ledger.use(statement.line)
 
 
-def _mtu(device: Device, one: Statement, ledger: Ledger) -> None:
+def _mtu(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse an OS10 line such as ``default mtu 9216``, which applies to all ports."""
-    device.mtu = None if one.is_no else interfaces.whole(one.words[2:])
-    ledger.use(one.line)
+    device.mtu = None if statement.is_no else interfaces.whole(statement.words[2:])
+    ledger.use(statement.line)
 
 
 # --- interfaces ---------------------------------------------------------------------------------------------
@@ -112,40 +114,40 @@ def _listed(device: Device, kind: str, which: str) -> list[str] | None:
     return found and [f"{full}{gap}{port}" for port in found]
 
 
-def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
-    found = _INTERFACE.match(" ".join(one.words))
-    if found is None or one.is_no:
-        if not one.begins("interface", "breakout"):
-            ledger.doubt(one.line, "unrecognised interface name, or an interface is being removed")
+def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+    found = _INTERFACE.match(" ".join(statement.words))
+    if found is None or statement.is_no:
+        if not statement.begins("interface", "breakout"):
+            ledger.doubt(statement.line, "unrecognised interface name, or an interface is being removed")
         return
-    ledger.use(one.line)
+    ledger.use(statement.line)
     kind = found["kind"].lower()
     if kind == "vlan":
         for number in vlans("".join(found["which"].split())) or ():
-            _vlan(device, number, one, ledger)
+            _vlan(device, number, statement, ledger)
         return
     names = _listed(device, found["kind"], found["which"]) or [f"{found['kind']} {found['which']}".strip()]
     is_routed = kind.startswith(("management", "mgmt", "loopback", "tunnel")) or any(
-        child.begins("ip", "address") and not child.is_no for child in one.children
+        child.begins("ip", "address") and not child.is_no for child in statement.children
     )
-    about(ledger, one, *names)
+    about(ledger, statement, *names)
     for name in names:
         if is_routed:
             routed = device.routed.setdefault(name, Routed(name=name))
-            used = [child for child in one.children if interfaces.take_routed(routed, child)]
+            used = [child for child in statement.children if interfaces.take_routed(routed, child)]
         else:
             port = device.lag(name) if kind.startswith("po") else device.port(name)
-            used = [child for child in every(one.children) if _of_port(device, port, child)]
+            used = [child for child in every(statement.children) if _of_port(device, port, child)]
         for child in used:
             ledger.use(child.line)
 
 
-def _vlan(device: Device, number: int, one: Statement, ledger: Ledger) -> None:
+def _vlan(device: Device, number: int, statement: Statement, ledger: Ledger) -> None:
     vlan = device.vlan(number)
     name = f"vlan {number}"
     routed = Routed(name=name, vlan=number)
-    about(ledger, one, vlan_subject(number))
-    for child in one.children:
+    about(ledger, statement, vlan_subject(number))
+    for child in statement.children:
         match child.words:
             case ("tagged" | "untagged" as how, *which):
                 listed = _members(device, which)

@@ -29,13 +29,13 @@ _HEADING = re.compile(
     r'!\s*System (?:Description "(?P<product>[^",]{1,60})|Software Version "?(?P<release>[^"\s]{1,40}))'
 )
 _INTERFACE = re.compile(r"(?:range )?(?:ethernet )?(?P<kind>[A-Za-z-]*) ?(?P<which>\d[\w/, -]*)")
-_SNOOPS_AS_SHIPPED = 6
+_SNOOPS_BY_DEFAULT_SINCE = 6
 
 
 def _read(ledger: Ledger, device: Device) -> None:
     read_heading(ledger, device, _HEADING)
     release = re.match(r"\d{1,3}", device.release)
-    is_new = release is not None and int(release[0]) >= _SNOOPS_AS_SHIPPED
+    is_new = release is not None and int(release[0]) >= _SNOOPS_BY_DEFAULT_SINCE
     device.snooping.state = State.DEFAULT_ENABLED if is_new else State.UNKNOWN
     device.querier.state = State.DEFAULT_DISABLED
     found = sections(ledger, _GRAMMAR)
@@ -43,65 +43,67 @@ def _read(ledger: Ledger, device: Device) -> None:
     read_each(found, ((("system", "jumbo", "mtu"), _jumbo),), device, ledger)
     for querier in (device.querier, device.mld.querier):
         for vlan in {*device.vlans, *device.named} if querier.state is State.ENABLED else ():
-            one = querier.of(vlan)
-            one.state = State.DEFAULT_DISABLED if one.state is State.UNKNOWN else one.state
+            vlan_querier = querier.of(vlan)
+            vlan_querier.state = (
+                State.DEFAULT_DISABLED if vlan_querier.state is State.UNKNOWN else vlan_querier.state
+            )
 
 
-def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
+def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse a line such as ``vlan 10,30``, at the top level or in ``vlan database``.
 
     A single VLAN may be followed by its name.
     """
-    if one.begins("vlan", "database"):
-        ledger.use(one.line)
+    if statement.begins("vlan", "database"):
+        ledger.use(statement.line)
         return
-    numbers = vlans("".join(one.words[1:]))
-    if numbers is None or one.is_no:
-        ledger.doubt(one.line, "the VLAN ID is invalid, or the VLAN is being removed")
+    numbers = vlans("".join(statement.words[1:]))
+    if numbers is None or statement.is_no:
+        ledger.doubt(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
-    ledger.use(one.line)
-    ledger.about(one.line, *map(vlan_subject, numbers))
+    ledger.use(statement.line)
+    ledger.about(statement.line, *map(vlan_subject, numbers))
     for vlan in map(device.vlan, numbers):
-        for child in one.children:
+        for child in statement.children:
             if child.begins("name"):
                 vlan.name = interfaces.title(child)
                 ledger.use(child.line)
 
 
-def _snooping(device: Device, one: Statement, ledger: Ledger) -> None:
-    groups: Groups = device if one.begins("ip") else device.mld
-    if take_snooping(groups, one.words[3:], is_no=one.is_no):
-        ledger.use(one.line)
+def _snooping(device: Device, statement: Statement, ledger: Ledger) -> None:
+    groups: Groups = device if statement.begins("ip") else device.mld
+    if take_snooping(groups, statement.words[3:], is_no=statement.is_no):
+        ledger.use(statement.line)
 
 
 # --- interfaces ---------------------------------------------------------------------------------------------
 
 
-def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
-    text = " ".join(one.words[1:])
+def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+    text = " ".join(statement.words[1:])
     found = _INTERFACE.fullmatch(text)
     kind = found["kind"].lower() if found else ""
-    ledger.use(one.line)
+    ledger.use(statement.line)
     if found is None or kind in {"vlan", "loopback", "tunnel"}:
-        _routed(device, one, ledger)
+        _routed(device, statement, ledger)
         return
     gap = " " if len(kind) > 2 else ""
     for name in ports.listed(found["which"]) or (found["which"],):
         full = f"{found['kind']}{gap}{name}"
         port = device.lag(f"port-channel {name}") if kind.startswith("po") else device.port(full)
-        about(ledger, one, port.name)
-        for child in one.children:
+        about(ledger, statement, port.name)
+        for child in statement.children:
             if _of_port(device, port, child):
                 ledger.use(child.line)
 
 
-def _routed(device: Device, one: Statement, ledger: Ledger) -> None:
+def _routed(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse a layer 3 interface. Older switches also set the VLAN name here."""
-    name = " ".join(one.words[1:3])
-    numbers = vlans("".join(one.words[2:3])) if name.startswith("vlan") else None
+    name = " ".join(statement.words[1:3])
+    numbers = vlans("".join(statement.words[2:3])) if name.startswith("vlan") else None
     found = Routed(name=name, vlan=numbers[0] if numbers else None)
-    about(ledger, one, found.subject)
-    for child in one.children:
+    about(ledger, statement, found.subject)
+    for child in statement.children:
         if child.begins("name") and numbers:
             device.vlan(numbers[0]).name = interfaces.title(child)
             ledger.use(child.line)
@@ -122,12 +124,12 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
     return True
 
 
-def _jumbo(device: Device, one: Statement, ledger: Ledger) -> None:
+def _jumbo(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse a line such as ``system jumbo mtu 9216``, which applies to all ports without an MTU."""
-    device.mtu = size = interfaces.whole(one.words[3:])
+    device.mtu = size = interfaces.whole(statement.words[3:])
     for port in (*device.ports.values(), *device.lags.values()):
         port.mtu = port.mtu or size
-    ledger.use(one.line)
+    ledger.use(statement.line)
 
 
 _READERS = (

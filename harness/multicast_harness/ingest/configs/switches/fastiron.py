@@ -79,9 +79,9 @@ def _read(ledger: Ledger, device: Device) -> None:
     interfaces.give_addresses(device)
 
 
-def _release(device: Device, one: Statement, ledger: Ledger) -> None:
-    device.release = one.rest
-    ledger.use(one.line)
+def _release(device: Device, statement: Statement, ledger: Ledger) -> None:
+    device.release = statement.rest
+    ledger.use(statement.line)
 
 
 def _listed(words: tuple[str, ...]) -> list[str] | None:
@@ -101,20 +101,20 @@ def _listed(words: tuple[str, ...]) -> list[str] | None:
 # --- VLANs and their snooping -------------------------------------------------------------------------------
 
 
-def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
-    found = _VLAN.fullmatch(" ".join(one.words))
+def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
+    found = _VLAN.fullmatch(" ".join(statement.words))
     numbers = vlans(found["numbers"]) if found else None
     if found is not None and found["numbers"].strip() == _DEFAULT_VLAN:
         numbers = (int(_DEFAULT_VLAN),)
-    if found is None or numbers is None or one.is_no:
-        ledger.doubt(one.line, "the VLAN ID is invalid, or the VLAN is being removed")
+    if found is None or numbers is None or statement.is_no:
+        ledger.doubt(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
-    ledger.use(one.line)
-    about(ledger, one, *map(vlan_subject, numbers))
+    ledger.use(statement.line)
+    about(ledger, statement, *map(vlan_subject, numbers))
     for number in numbers:
         vlan = device.vlan(number)
         vlan.name = found["name"] or vlan.name
-        for child in one.children:
+        for child in statement.children:
             _of_vlan(device, vlan, child, ledger)
 
 
@@ -141,17 +141,17 @@ def _of_vlan(device: Device, vlan: Vlan, child: Statement, ledger: Ledger) -> No
     ledger.use(child.line)
 
 
-def _multicast(device: Device, one: Statement, ledger: Ledger) -> None:
-    rest = one.words[2:]
-    groups: Groups = device if one.begins("ip") else device.mld
-    if not rest and not one.is_no:
+def _multicast(device: Device, statement: Statement, ledger: Ledger) -> None:
+    rest = statement.words[2:]
+    groups: Groups = device if statement.begins("ip") else device.mld
+    if not rest and not statement.is_no:
         groups.snooping.state, groups.querier.state = State.ENABLED, State.UNKNOWN
         ledger.doubt(
-            one.line,
+            statement.line,
             "neither active nor passive mode is set, so the querier state depends on the software release",
         )
-    elif _set_snooping(groups, rest, is_no=one.is_no):
-        ledger.use(one.line)
+    elif _set_snooping(groups, rest, is_no=statement.is_no):
+        ledger.use(statement.line)
 
 
 def _set_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool, vlan: int | None = None) -> bool:
@@ -190,16 +190,16 @@ def _switch(snooping: Feature, querier: Feature, how: str, *, is_no: bool, is_vl
 # --- LAGs and interfaces ------------------------------------------------------------------------------------
 
 
-def _lag(device: Device, one: Statement, ledger: Ledger) -> None:
-    found = _LAG.match(" ".join(one.words))
-    if found is None or one.is_no:
+def _lag(device: Device, statement: Statement, ledger: Ledger) -> None:
+    found = _LAG.match(" ".join(statement.words))
+    if found is None or statement.is_no:
         return
     lag = device.lag(f"lag {found['id'] or found['name']}")
     lag.settings["name"] = found["name"]
     lag.bundling = "lacp" if found["how"] == "dynamic" else "static"
-    ledger.use(one.line)
-    about(ledger, one, lag.name)
-    for child in one.children:
+    ledger.use(statement.line)
+    about(ledger, statement, lag.name)
+    for child in statement.children:
         match child.words:
             case ("ports", *which) if not child.is_no and (listed := _listed(tuple(which))) is not None:
                 for name in listed:
@@ -211,22 +211,22 @@ def _lag(device: Device, one: Statement, ledger: Ledger) -> None:
         ledger.use(child.line)
 
 
-def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
-    kind, name = one.words[1], " ".join(one.words[1:3])
-    ledger.use(one.line)
-    if kind not in {"ethernet", "lag"} or any(child.begins("ip", "address") for child in one.children):
+def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+    kind, name = statement.words[1], " ".join(statement.words[1:3])
+    ledger.use(statement.line)
+    if kind not in {"ethernet", "lag"} or any(child.begins("ip", "address") for child in statement.children):
         routed = device.routed.setdefault(name, Routed(name=name))
-        about(ledger, one, routed.subject)
-        for child in one.children:
+        about(ledger, statement, routed.subject)
+        for child in statement.children:
             if interfaces.take_routed(routed, child):
                 ledger.use(child.line)
         return
-    listed = _listed(one.words[1:])
-    about(ledger, one, *(listed or (name,)))
+    listed = _listed(statement.words[1:])
+    about(ledger, statement, *(listed or (name,)))
     for port in listed or (name,):
-        for child in one.children:
+        for child in statement.children:
             _of_port(device, device.lag(port) if kind == "lag" else device.port(port), child, ledger)
-        if not one.children:
+        if not statement.children:
             device.port(port)
 
 
@@ -240,8 +240,8 @@ def _of_port(device: Device, port: Port, child: Statement, ledger: Ledger) -> No
             numbers = vlans(" ".join(which))
             if numbers is None:
                 return
-            for one in map(device.vlan, numbers):
-                ports.add(one.tagged if how == "tagged-vlan" else one.untagged, [port.name])
+            for member_vlan in map(device.vlan, numbers):
+                ports.add(member_vlan.tagged if how == "tagged-vlan" else member_vlan.untagged, [port.name])
         case ("mtu", *_):
             ledger.assess(child.line, Impact.ROUTING, "the MTU for routed packets is not modelled")
             return
@@ -253,16 +253,16 @@ def _of_port(device: Device, port: Port, child: Statement, ledger: Ledger) -> No
     ledger.use(child.line)
 
 
-def _address(device: Device, one: Statement, ledger: Ledger) -> None:
+def _address(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse the single management address of a switch that does not route."""
-    device.routed["management"] = Routed(name="management", address=interfaces.address(one.words[2:]))
-    ledger.use(one.line)
+    device.routed["management"] = Routed(name="management", address=interfaces.address(statement.words[2:]))
+    ledger.use(statement.line)
 
 
-def _frame_size(device: Device, one: Statement, ledger: Ledger) -> None:
+def _frame_size(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse the frame size of all ports: ``jumbo`` (FastIron) or ``default-max-frame-size`` (NetIron)."""
-    device.mtu = None if one.is_no else interfaces.whole(one.words[1:]) or _JUMBO
-    ledger.use(one.line)
+    device.mtu = None if statement.is_no else interfaces.whole(statement.words[1:]) or _JUMBO
+    ledger.use(statement.line)
 
 
 _READERS = (

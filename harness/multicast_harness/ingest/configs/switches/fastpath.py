@@ -33,7 +33,7 @@ _GRAMMAR = Grammar(heads=re.compile(r"vlan database$|interface \S|hostname "), c
 _HEADING = re.compile(
     r'!\s*System (?:Description "(?P<product>[^",]{1,60})|Software Version "?(?P<release>[^"\s]{1,40}))'
 )
-_SNOOPS_AS_SHIPPED = 12
+_SNOOPS_BY_DEFAULT_SINCE = 12
 _NO_ADDRESS = "0.0.0.0"  # noqa: S104  compared with parsed addresses, never bound to
 
 
@@ -68,15 +68,17 @@ class _Membership:
 
 def _read(ledger: Ledger, device: Device) -> None:
     read_heading(ledger, device, _HEADING)
-    device.snooping.state = device.querier.state = _as_shipped(device)
+    device.snooping.state = device.querier.state = _default_state(device)
     found = sections(ledger, _GRAMMAR)
     read_each(found, _READERS, device, ledger)
     _carry(device, found, ledger)
     for feature in (device.snooping, device.querier):
-        _settle(device, feature, _as_shipped(device))
+        _apply_global_state(device, feature, _default_state(device))
     for feature in (device.mld.snooping, device.mld.querier):
-        _settle(device, feature, State.DEFAULT_DISABLED)
-    with_address = {one.vlan for one in device.routed.values() if one.address not in {"", "none"}}
+        _apply_global_state(device, feature, State.DEFAULT_DISABLED)
+    with_address = {
+        interface.vlan for interface in device.routed.values() if interface.address not in {"", "none"}
+    }
     for vlan, querier in device.querier.vlans.items():
         if device.snooping.of(vlan).state is State.DISABLED:
             querier.state = State.DISABLED
@@ -84,18 +86,18 @@ def _read(ledger: Ledger, device: Device) -> None:
             querier.settings.setdefault("address", device.querier.settings.get("address", _NO_ADDRESS))
 
 
-def _as_shipped(device: Device) -> State:
+def _default_state(device: Device) -> State:
     """Return the default state of snooping and the querier for the model and release.
 
     Since firmware 12, an M4300 enables both in VLAN 1. The default of related models is unknown.
     """
     release = re.match(r"\d{1,3}", device.release)
-    if release is None or int(release[0]) < _SNOOPS_AS_SHIPPED:
+    if release is None or int(release[0]) < _SNOOPS_BY_DEFAULT_SINCE:
         return State.DEFAULT_DISABLED
     return State.ENABLED if device.product.startswith("M4300") else State.UNKNOWN
 
 
-def _settle(device: Device, feature: Feature, in_first: State) -> None:
+def _apply_global_state(device: Device, feature: Feature, in_first: State) -> None:
     """Derive the per-VLAN states of a feature from its global state.
 
     If the feature is disabled globally, it is off in all VLANs. If it is enabled, unconfigured VLANs are off,
@@ -104,25 +106,25 @@ def _settle(device: Device, feature: Feature, in_first: State) -> None:
     if feature.state in {State.DEFAULT_DISABLED, State.UNKNOWN}:
         return
     for vlan in {*device.vlans, *device.named, *feature.vlans}:
-        one = feature.of(vlan)
+        vlan_feature = feature.of(vlan)
         if feature.state is State.DISABLED:
-            one.state = State.DISABLED
-        elif one.state is State.UNKNOWN:
-            one.state = State.DEFAULT_DISABLED if vlan != 1 else in_first
+            vlan_feature.state = State.DISABLED
+        elif vlan_feature.state is State.UNKNOWN:
+            vlan_feature.state = State.DEFAULT_DISABLED if vlan != 1 else in_first
 
 
-def _hostname(device: Device, one: Statement, ledger: Ledger) -> None:
+def _hostname(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse ``hostname "rack8"`` or ``snmp-server sysname "rack8"``."""
-    device.host = interfaces.title(one).removeprefix("sysname").strip(' "') or device.host
-    ledger.use(one.line)
+    device.host = interfaces.title(statement).removeprefix("sysname").strip(' "') or device.host
+    ledger.use(statement.line)
 
 
 # --- snooping -----------------------------------------------------------------------------------------------
 
 
-def _database(device: Device, one: Statement, ledger: Ledger) -> None:
-    ledger.use(one.line)
-    for child in one.children:
+def _database(device: Device, statement: Statement, ledger: Ledger) -> None:
+    ledger.use(statement.line)
+    for child in statement.children:
         match child.words:
             case ("vlan", "name", which, *_) if (numbers := vlans(which)) is not None:
                 name = child.line.text.split(maxsplit=3)[3:]
@@ -146,10 +148,10 @@ def _database(device: Device, one: Statement, ledger: Ledger) -> None:
         ledger.use(child.line)
 
 
-def _plus(device: Device, one: Statement, ledger: Ledger) -> None:
-    if len(one.words) == 2:
-        _set_plus(device.snooping, device.querier, is_on=not one.is_no)
-        ledger.use(one.line)
+def _plus(device: Device, statement: Statement, ledger: Ledger) -> None:
+    if len(statement.words) == 2:
+        _set_plus(device.snooping, device.querier, is_on=not statement.is_no)
+        ledger.use(statement.line)
 
 
 def _set_plus(snooping: Feature, querier: Feature, *, is_on: bool) -> None:
@@ -158,32 +160,32 @@ def _set_plus(snooping: Feature, querier: Feature, *, is_on: bool) -> None:
     snooping.settings.update(fast_leave=is_on, report_flooding=is_on, exclude_router_ports=is_on)
 
 
-def _snooping(device: Device, one: Statement, ledger: Ledger) -> None:
-    groups: Groups = device if one.begins("set", "igmp") else device.mld
-    if take_snooping(groups, one.words[2:], is_no=one.is_no):
-        ledger.use(one.line)
+def _snooping(device: Device, statement: Statement, ledger: Ledger) -> None:
+    groups: Groups = device if statement.begins("set", "igmp") else device.mld
+    if take_snooping(groups, statement.words[2:], is_no=statement.is_no):
+        ledger.use(statement.line)
 
 
 # --- interfaces ---------------------------------------------------------------------------------------------
 
 
-def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
-    kind = one.words[1]
-    ledger.use(one.line)
+def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+    kind = statement.words[1]
+    ledger.use(statement.line)
     if kind in {"vlan", "loopback", "tunnel"}:
-        _routed(device, one, ledger)
+        _routed(device, statement, ledger)
         return
-    for port in _ports(device, one):
-        about(ledger, one, port.name)
-        for child in one.children:
+    for port in _ports(device, statement):
+        about(ledger, statement, port.name)
+        for child in statement.children:
             if _of_port(device, port, child):
                 ledger.use(child.line)
 
 
-def _ports(device: Device, one: Statement) -> Iterator[Port]:
+def _ports(device: Device, statement: Statement) -> Iterator[Port]:
     """Yield the ports or LAGs named in an ``interface`` line, such as ``0/1-0/4`` or ``lag 1``."""
-    kind = one.words[1]
-    which = "".join(one.words[2:] if kind in {"lag", "range", "port-channel"} else one.words[1:])
+    kind = statement.words[1]
+    which = "".join(statement.words[2:] if kind in {"lag", "range", "port-channel"} else statement.words[1:])
     for name in ports.listed(which) or (which,):
         is_lag = kind in {"lag", "port-channel"} or f"lag {name}" in device.lags
         yield device.lag(f"lag {name}") if is_lag else device.port(name)
@@ -192,9 +194,9 @@ def _ports(device: Device, one: Statement) -> Iterator[Port]:
 def _carry(device: Device, found: Iterable[Statement], ledger: Ledger) -> None:
     """Set the VLANs of all ports. A port may have several blocks, so all blocks are parsed first."""
     known: dict[str, tuple[Port, _Membership]] = {}
-    for one in found:
-        lines = [child for child in one.children if child.begins("vlan")]
-        for port in _ports(device, one) if lines and one.begins("interface") else ():
+    for statement in found:
+        lines = [child for child in statement.children if child.begins("vlan")]
+        for port in _ports(device, statement) if lines and statement.begins("interface") else ():
             _, membership = known.setdefault(port.name, (port, _Membership()))
             for child in lines:
                 if _membership(device, membership, child.words[1:], is_no=child.is_no):
@@ -203,15 +205,15 @@ def _carry(device: Device, found: Iterable[Statement], ledger: Ledger) -> None:
         membership.tell(port)
 
 
-def _routed(device: Device, one: Statement, ledger: Ledger) -> None:
-    name = " ".join(one.words[1:3])
+def _routed(device: Device, statement: Statement, ledger: Ledger) -> None:
+    name = " ".join(statement.words[1:3])
     found = device.routed.setdefault(name, Routed(name=name))
-    numbers = vlans("".join(one.words[2:3])) if name.startswith("vlan ") else None
+    numbers = vlans("".join(statement.words[2:3])) if name.startswith("vlan ") else None
     if numbers is not None:
         found.vlan = numbers[0]
         device.named.add(found.vlan)
-    about(ledger, one, found.subject)
-    for child in one.children:
+    about(ledger, statement, found.subject)
+    for child in statement.children:
         if interfaces.take_routed(found, child):
             ledger.use(child.line)
     found.runs_igmp = found.settings.get("igmp") is True
@@ -259,20 +261,22 @@ def _membership(device: Device, membership: _Membership, rest: tuple[str, ...], 
     return True
 
 
-def _lag(device: Device, one: Statement, ledger: Ledger) -> None:
+def _lag(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse ``port-channel name 1/10 NAME``, which appears outside the interface block."""
-    match one.words:
+    match statement.words:
         case ("port-channel" | "lag", "name", number, *_):
-            name = one.line.text.split(maxsplit=3)[3:]
+            name = statement.line.text.split(maxsplit=3)[3:]
             device.lag(f"lag {number}").settings["name"] = name[0].strip('"') if name else ""
-            ledger.use(one.line)
+            ledger.use(statement.line)
 
 
-def _router(device: Device, one: Statement, ledger: Ledger) -> None:
+def _router(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Record the global ``ip igmp``, which enables queries on interfaces that also have ``ip igmp``."""
     del device
-    if len(one.words) == 2:
-        ledger.assess(one.line, Impact.ON_CHANGE, "interfaces with IGMP enabled are assumed to send queries")
+    if len(statement.words) == 2:
+        ledger.assess(
+            statement.line, Impact.ON_CHANGE, "interfaces with IGMP enabled are assumed to send queries"
+        )
 
 
 _READERS = (

@@ -16,7 +16,7 @@ _QUERIER: dict[tuple[str, ...], str] = {
     ("timer", "expiry"): "other_querier_interval",
     ("version",): "version",
 }
-_OF_VLANS = {
+_VLAN_SETTINGS = {
     "fast-leave": "fast_leave",
     "immediate-leave": "fast_leave",
     "report-suppression": "report_suppression",
@@ -50,9 +50,9 @@ def take_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool) -> bool
         case (name, vlan, value) if name in _TIMES and (numbers := vlans(vlan)) and value.isdecimal():
             for number in numbers:
                 groups.snooping.of(number).settings[_TIMES[name]] = whole((value,)) or 0
-        case (name, vlan) if name in _OF_VLANS and (numbers := vlans(vlan)) is not None:
+        case (name, vlan) if name in _VLAN_SETTINGS and (numbers := vlans(vlan)) is not None:
             for number in numbers:
-                groups.snooping.of(number).settings[_OF_VLANS[name]] = not is_no
+                groups.snooping.of(number).settings[_VLAN_SETTINGS[name]] = not is_no
         case (name, *auto) if name in _SWITCHES and auto in ([], ["auto-assignment"]):
             groups.snooping.settings[_SWITCHES[name]] = not is_no
         case (vlan,) if (numbers := vlans(vlan)) is not None:

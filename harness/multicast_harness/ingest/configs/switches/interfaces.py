@@ -26,7 +26,7 @@ from multicast_harness.ingest.configs.syntax._clauses import about
 from multicast_harness.ingest.configs.syntax.blocks import Statement
 
 _ADDRESS = re.compile(r"[\da-f:]{0,40}:[\da-f:.]{0,40}|\d{1,3}(?:\.\d{1,3}){3}", re.IGNORECASE)
-_OF_ROUTERS = {
+_ROUTER_SETTINGS = {
     "query-interval": "igmp_interval",
     "query-max-response-time": "igmp_max_response",
     "max-response-time": "igmp_max_response",
@@ -172,12 +172,12 @@ def _take_igmp(found: Routed, words: Sequence[str], *, is_no: bool) -> bool:
     match words:
         case () | ("enable" | "disable",):
             found.settings["igmp"] = not is_no and "disable" not in words
-        case (word, *_) if is_no and word in {"version", *_OF_ROUTERS}:
-            found.settings.pop(_OF_ROUTERS.get(word, "igmp_version"), None)
+        case (word, *_) if is_no and word in {"version", *_ROUTER_SETTINGS}:
+            found.settings.pop(_ROUTER_SETTINGS.get(word, "igmp_version"), None)
         case ("version", version, *_) if version.isdecimal():
             found.settings["igmp_version"] = int(version[:1])
-        case (word, value, *_) if word in _OF_ROUTERS and value.isdecimal():
-            found.settings[_OF_ROUTERS[word]] = int(value[:9])
+        case (word, value, *_) if word in _ROUTER_SETTINGS and value.isdecimal():
+            found.settings[_ROUTER_SETTINGS[word]] = int(value[:9])
         case _:
             return False
     return True
@@ -296,7 +296,9 @@ def enter_group(
 ) -> None:
     """Add a static group to a VLAN, or remove it if ``is_no`` is true."""
     if is_no:
-        groups.static_groups = [one for one in groups.static_groups if (one.group, one.vlan) != (group, vlan)]
+        groups.static_groups = [
+            entry for entry in groups.static_groups if (entry.group, entry.vlan) != (group, vlan)
+        ]
     else:
         groups.static_groups.append(StaticGroup(group=group, vlan=vlan, ports=tuple(members)))
 
@@ -311,7 +313,7 @@ def give_addresses(device: Device, *, is_needed: bool = False) -> None:
 
     If ``is_needed`` is true, disable the queriers whose VLAN has no address.
     """
-    known = {one.vlan: one.address.partition("/")[0] for one in device.routed.values()}
+    known = {interface.vlan: interface.address.partition("/")[0] for interface in device.routed.values()}
     for vlan, querier in device.querier.vlans.items():
         found = known.get(vlan, "none")
         follows = device.querier if querier.state is State.UNKNOWN else querier

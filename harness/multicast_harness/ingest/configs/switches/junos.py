@@ -46,7 +46,7 @@ def _read(ledger: Ledger, device: Device) -> None:
                 device.routed[name].vrf = instance.word
     for place in places:
         read_protocols(device, place, names)
-    settle(root, ledger, _judge)
+    settle(root, ledger, _classify_path)
     _record_subjects(device, ledger, names)
     for line, note in names.doubts:
         ledger.doubt(line, note)
@@ -54,7 +54,7 @@ def _read(ledger: Ledger, device: Device) -> None:
         ledger.set_topic(line, topic)
 
 
-def _judge(path: tuple[str, ...]) -> Fate | None:
+def _classify_path(path: tuple[str, ...]) -> Fate | None:
     """Return the status of a path that no parser has used, or None to leave the decision to the rules.
 
     Groups and interface ranges are templates. Their lines are classified where they are inherited.
@@ -82,7 +82,7 @@ def _record_subjects(device: Device, ledger: Ledger, names: Names) -> None:
 _ETHERNET = 14
 """The size of the Ethernet header. A Junos interface MTU includes the header but not the checksum."""
 _TOPS = r"(?:interfaces|protocols|vlans|system|routing-instances|routing-options|ethernet-switching-options)"
-_SURE = r"## Last (?:commit|changed): |(?:set )?version \d\d\.\d+[RSXFBID]"
+_CONCLUSIVE_MARKS = r"## Last (?:commit|changed): |(?:set )?version \d\d\.\d+[RSXFBID]"
 _OTHERS = (
     rf"(?:set|delete|deactivate) {_TOPS} (?![^\n]{{0,300}}')|\[edit\b.{{0,200}}\]",  # VyOS has quotes
     r"family (?:ethernet-switching|inet)(?: \{|;)|unit \d+ \{|igmp-snooping \{|vlan all;|host-name \S+;",
@@ -103,7 +103,7 @@ PLATFORMS = (
         names_vlans=True,
         header=_ETHERNET,
         read=_read,
-        marks=(f"{_SURE}|{_OLDER}", *_OTHERS),
+        marks=(f"{_CONCLUSIVE_MARKS}|{_OLDER}", *_OTHERS),
     ),
     Platform(
         name="junos-els",
@@ -112,6 +112,6 @@ PLATFORMS = (
         names_vlans=True,
         header=_ETHERNET,
         read=_read,
-        marks=(f"{_SURE}|{_ELS}", *_OTHERS),
+        marks=(f"{_CONCLUSIVE_MARKS}|{_ELS}", *_OTHERS),
     ),
 )

@@ -17,28 +17,28 @@ from itertools import product
 from multicast_harness.ingest.configs.syntax.junos_tree import Node
 from multicast_harness.ingest.outputs.base.text import Line
 
-_MOST_INHERITED = 1_000_000
+_MAX_LOOKUPS = 1_000_000
 """The limit on lookup steps in groups and ranges. A chassis with 1,000 ports needs a tenth of it."""
-_MOST_PORTS = 1000
+_MAX_PORTS = 1000
 _CHOICE = re.compile(r"\[([\d,-]{1,40})\]")
 _NUMBERED = re.compile(r"^(?P<head>.*?)(?P<last>\d{1,4})$")
 _Sources = tuple[tuple[str, Node], ...]
 
 
 @dataclass(slots=True, kw_only=True)
-class _Heir:
+class _Inheritance:
     """Copies inherited statements into a tree. ``left`` is the remaining number of steps."""
 
     groups: Node
     doubts: list[tuple[Line, str]] = field(default_factory=list)
-    left: int = _MOST_INHERITED
+    left: int = _MAX_LOOKUPS
 
     def inherit(self, node: Node, path: tuple[str, ...], sources: _Sources) -> None:
         """Add the statements inherited from groups to a node and, recursively, to its children."""
         excepted = node.at("apply-groups-except")
         if excepted is not None:
             excepted.use_all()
-            sources = tuple(one for one in sources if one[0] not in excepted.children)
+            sources = tuple(entry for entry in sources if entry[0] not in excepted.children)
         sources = (*self._applied(node, path), *sources)
         for _, source in sources:
             for child in source.below:
@@ -49,22 +49,22 @@ class _Heir:
                 self.left -= len(sources)
                 sources = sources if self.left > 0 else ()
                 below = tuple(
-                    (name, one) for name, source in sources for one in _matching(source, child.word)
+                    (name, match) for name, source in sources for match in _matching(source, child.word)
                 )
                 self.inherit(child, (*path, child.word), below)
 
     def _applied(self, node: Node, path: tuple[str, ...]) -> _Sources:
         applied = node.at("apply-groups")
         found: list[tuple[str, Node]] = []
-        for one in applied.below if applied is not None else ():
-            group = self.groups.at(one.word)
+        for reference in applied.below if applied is not None else ():
+            group = self.groups.at(reference.word)
             if group is None:
                 self.doubts.extend(
-                    (line, f"group {one.word} is not defined in the input") for line in one.lines
+                    (line, f"group {reference.word} is not defined in the input") for line in reference.lines
                 )
             else:
-                one.is_used = True
-                found.extend((one.word, place) for place in _places(group, path))
+                reference.is_used = True
+                found.extend((reference.word, place) for place in _places(group, path))
         return tuple(found)
 
     def copy(self, node: Node, source: Node) -> None:
@@ -90,14 +90,14 @@ class _Heir:
 
 def resolve(root: Node, lines: Iterable[Line]) -> list[tuple[Line, str]]:
     """Expand ranges and groups in place. Return the lines that could not be expanded, each with a reason."""
-    heir = _Heir(groups=root.at("groups") or Node(word="groups"))
+    heir = _Inheritance(groups=root.at("groups") or Node(word="groups"))
     interfaces = root.at("interfaces") or Node(word="interfaces")
     ranges = interfaces.at("interface-range") or Node(word="")
-    for one in ranges.below:
-        source = Node(word=one.word, children={**one.children})
+    for port_range in ranges.below:
+        source = Node(word=port_range.word, children={**port_range.children})
         for word in ("member", "member-range"):
             source.children.pop(word, None)
-        for port in _members(one, interfaces, heir.doubts):
+        for port in _members(port_range, interfaces, heir.doubts):
             heir.copy(interfaces.child(port), source)
     heir.inherit(root, (), ())
     if heir.left <= 0:
@@ -113,7 +113,7 @@ def _places(group: Node, path: Iterable[str]) -> list[Node]:
     """Return the nodes of a group that match a path."""
     found = [group]
     for word in path:
-        found = [one for node in found for one in _matching(node, word)]
+        found = [match for node in found for match in _matching(node, word)]
     return found
 
 
@@ -126,18 +126,18 @@ def _matching(node: Node, word: str) -> Iterator[Node]:
             yield node.children[pattern]
 
 
-def _members(one: Node, interfaces: Node, doubts: list[tuple[Line, str]]) -> list[str]:
+def _members(port_range: Node, interfaces: Node, doubts: list[tuple[Line, str]]) -> list[str]:
     """Return the ports of a range. An open-ended pattern matches only ports that other lines mention."""
     found: list[str] = []
-    ranges = one.at("member-range")
+    ranges = port_range.at("member-range")
     for first in ranges.below if ranges is not None else ():
         first.use_all()
-        ports = _from_to(first.word, first.value("to"))
+        ports = _expand_range(first.word, first.value("to"))
         found.extend(ports)
         if ports[1:] and ports[0].rpartition("/")[0] != ports[-1].rpartition("/")[0]:
             reason = "only the first and the last port of a range across modules are modelled"
-            doubts.extend((line, reason) for last in _below_to(first) for line in last.lines)
-    members = one.at("member")
+            doubts.extend((line, reason) for last in _range_end(first) for line in last.lines)
+    members = port_range.at("member")
     for member in members.below if members is not None else ():
         member.use_all()
         for name in _choices(member.word):
@@ -149,21 +149,21 @@ def _members(one: Node, interfaces: Node, doubts: list[tuple[Line, str]]) -> lis
                 )
             else:
                 found.append(name)
-    if len(found) > _MOST_PORTS:
-        reason = f"only the first {_MOST_PORTS} ports of an interface range are modelled"
-        listed = [last for first in ranges.below for last in _below_to(first)] if ranges is not None else []
+    if len(found) > _MAX_PORTS:
+        reason = f"only the first {_MAX_PORTS} ports of an interface range are modelled"
+        listed = [last for first in ranges.below for last in _range_end(first)] if ranges is not None else []
         listed += members.below if members is not None else ()
         doubts.extend((line, reason) for node in listed for line in node.lines)
-    return found[:_MOST_PORTS]
+    return found[:_MAX_PORTS]
 
 
-def _below_to(first: Node) -> tuple[Node, ...]:
+def _range_end(first: Node) -> tuple[Node, ...]:
     """Return the node that holds the line of a ``member-range``: its last port."""
     to = first.at("to")
     return () if to is None else to.below
 
 
-def _from_to(first: str, last: str) -> list[str]:
+def _expand_range(first: str, last: str) -> list[str]:
     """Expand a range such as ``ge-0/0/0`` to ``ge-0/0/3``, including both ends."""
     begin, end = _NUMBERED.match(first), _NUMBERED.match(last)
     if begin is None or end is None or begin["head"] != end["head"]:
@@ -177,7 +177,7 @@ def _choices(name: str) -> list[str]:
     if len(parts) > 2 * 3 + 1:
         return [name]
     choices = [_numbers(part) if at % 2 else [part] for at, part in enumerate(parts)]
-    return ["".join(one) for _, one in zip(range(_MOST_PORTS), product(*choices), strict=False)]
+    return ["".join(parts) for _, parts in zip(range(_MAX_PORTS), product(*choices), strict=False)]
 
 
 def _numbers(text: str) -> list[str]:

@@ -11,10 +11,12 @@ from multicast_harness.ingest.configs.base.vlan_ranges import ranges
 from multicast_harness.ingest.configs.switches.junos_vlans import Names
 from multicast_harness.ingest.configs.syntax.junos_tree import Node
 
-_OF_IP = re.compile(r"^(?:irb|vlan|lo\d|fxp\d|em\d|me\d|vme|st\d|gr-|ip-|lt-|sp-|vt-|pp\d|dl\d|jsrv|vtep)")
+_LAYER3_INTERFACE = re.compile(
+    r"^(?:irb|vlan|lo\d|fxp\d|em\d|me\d|vme|st\d|gr-|ip-|lt-|sp-|vt-|pp\d|dl\d|jsrv|vtep)"
+)
 _LAG = re.compile(r"^(?:ae|reth)\d+$")
 _NUMBER = re.compile(r"(\d+)")
-_WIDEST = 6
+_SORT_WIDTH = 6
 """The width to which numbers in port names are padded for sorting."""
 _SWITCHING = ("ethernet-switching", "bridge")
 _OPTIONS = ("ether-options", "gigether-options", "fastether-options")
@@ -38,15 +40,17 @@ def read_interfaces(device: Device, root: Node, names: Names, *, is_whole: bool)
 
 def _in_order(node: Node) -> list[str]:
     """Return a natural sort key, so that ``ge-0/0/2`` comes before ``ge-0/0/10``."""
-    return [part.zfill(_WIDEST) if part.isdigit() else part for part in _NUMBER.split(node.word)]
+    return [part.zfill(_SORT_WIDTH) if part.isdigit() else part for part in _NUMBER.split(node.word)]
 
 
 def _interface(device: Device, node: Node, names: Names, *, is_whole: bool) -> None:
     units = node.at("unit")
     below = units.below if units is not None else ()
-    switching = [one for unit in below for family in _SWITCHING if (one := unit.at("family", family))]
+    switching = [
+        family_node for unit in below for family in _SWITCHING if (family_node := unit.at("family", family))
+    ]
     is_lag = bool(_LAG.match(node.word))
-    if is_lag or not _OF_IP.match(node.word):
+    if is_lag or not _LAYER3_INTERFACE.match(node.word):
         port = Port(name=node.word)
         has_lines = _port(device, port, node, names)
         if is_lag:
@@ -166,12 +170,14 @@ def _address(text: str) -> str:
 def _filters(root: Node, names: Names) -> None:
     """Flag the firewall filters on ports and VLANs that may drop multicast, which scenarios cannot model."""
     interfaces, vlans = root.at("interfaces"), root.at("vlans")
-    units = (unit for one in _below(interfaces) for unit in _below(one.at("unit")))
-    places = [(one, family) for unit in units for family in _SWITCHING if (one := unit.at("family", family))]
+    units = (unit for interface in _below(interfaces) for unit in _below(interface.at("unit")))
+    places = [
+        (node, family) for unit in units for family in _SWITCHING if (node := unit.at("family", family))
+    ]
     places += [(vlan, _SWITCHING[0]) for vlan in _below(vlans)]
     for place, family in places:
         filters = place.at("filter") or place.at("forwarding-options", "filter")
-        for name in (one.word for direction in _below(filters) for one in _below(direction)):
+        for name in (node.word for direction in _below(filters) for node in _below(direction)):
             found = root.at("firewall", "family", family, "filter", name)
             if filters is not None and (found is None or _discards(found)):
                 names.doubt(
@@ -190,18 +196,18 @@ def _discards(node: Node) -> bool:
 def _storm_control(device: Device, root: Node) -> None:
     """Apply storm control profiles and legacy EX storm control settings to the ports."""
     profiles = root.at("forwarding-options", "storm-control-profiles") or Node(word="")
-    limits = {one.word: _limit(one.at("all") or one) for one in profiles.below}
+    limits = {profile.word: _limit(profile.at("all") or profile) for profile in profiles.below}
     for port in (*device.ports.values(), *device.lags.values()):
         name = port.settings.get("multicast_limit")
         if isinstance(name, str):
             _set_limit(port, limits.get(name, f"profile {name}"))
     older = root.at("ethernet-switching-options", "storm-control", "interface") or Node(word="")
-    for one in older.below:
-        limit = _limit(one)
-        names = (*device.ports, *device.lags) if one.word == "all" else (one.word.partition(".")[0],)
+    for entry in older.below:
+        limit = _limit(entry)
+        names = (*device.ports, *device.lags) if entry.word == "all" else (entry.word.partition(".")[0],)
         for name in names:
             if (
-                one.word != "all"
+                entry.word != "all"
                 or "multicast_limit" not in (device.lags.get(name) or device.port(name)).settings
             ):
                 _set_limit(device.lags.get(name) or device.port(name), limit)

@@ -22,7 +22,7 @@ _TIMERS = {
     "query-response-interval": "max_response",
     "query-last-member-interval": "last_member_interval",
 }
-_OF_IGMP = {
+_IGMP_SETTINGS = {
     "version": "igmp_version",
     "query-interval": "igmp_interval",
     "query-response-interval": "igmp_max_response",
@@ -71,7 +71,9 @@ def _snooping(groups: Groups, found: Node | None, names: Names, place: Node) -> 
         for number in numbers:
             _of_vlan(groups, vlan, groups.snooping.of(number), number)
     of_all = vlans.at("all") if vlans is not None else None
-    if of_all is not None and any(one.state is State.ENABLED for one in groups.snooping.vlans.values()):
+    if of_all is not None and any(
+        feature.state is State.ENABLED for feature in groups.snooping.vlans.values()
+    ):
         is_off = groups.snooping.state is State.DISABLED
         groups.snooping.state = State.DEFAULT_DISABLED if is_off else groups.snooping.state
 
@@ -90,11 +92,11 @@ def _of_vlan(groups: Groups, node: Node, snooping: Feature, number: int | None) 
         return
     querier = groups.querier if number is None else groups.querier.of(number)
     for word in ("l2-querier", "igmp-querier"):
-        asked = node.at(word)
-        if asked is not None:
-            asked.is_used = True
+        querier_node = node.at(word)
+        if querier_node is not None:
+            querier_node.is_used = True
             querier.state = State.ENABLED
-            if address := asked.value("source-address"):
+            if address := querier_node.value("source-address"):
                 querier.settings["address"] = address
     _numbers(querier.settings, node, _TIMERS)
     _numbers(snooping.settings, node, {"robust-count": "robustness", "version": "version"})
@@ -134,53 +136,55 @@ def _routers(device: Device, protocols: Node, names: Names, vrf: str) -> None:
     igmp = protocols.at("igmp")
     if igmp is not None:
         of_all: Settings = {}
-        _numbers(of_all, igmp, _OF_IGMP)
-        for one in _interfaces(igmp, names):
-            for found in _named(device, one, names, vrf):
-                found.runs_igmp = not one.take("disable")
+        _numbers(of_all, igmp, _IGMP_SETTINGS)
+        for entry in _interfaces(igmp, names):
+            for found in _named(device, entry, names, vrf):
+                found.runs_igmp = not entry.take("disable")
                 found.settings.update(of_all)
-                _numbers(found.settings, one, _OF_IGMP)
+                _numbers(found.settings, entry, _IGMP_SETTINGS)
                 found.settings.pop("igmp", None)
                 if not found.runs_igmp:
                     found.settings["igmp"] = False
-            one.is_used = True
+            entry.is_used = True
     pim = protocols.at("pim", "interface")
-    for one in _all_first(pim):
-        one.is_used = True
-        mode = one.value("mode") or "sparse"
-        for found in _named(device, one, names, vrf):
-            found.pim = "" if one.take("disable") else mode
+    for entry in _all_first(pim):
+        entry.is_used = True
+        mode = entry.value("mode") or "sparse"
+        for found in _named(device, entry, names, vrf):
+            found.pim = "" if entry.take("disable") else mode
             found.runs_mld = bool(found.pim)
-    for one in _all_first(protocols.at("mld", "interface")):
-        one.is_used = True
-        for found in _named(device, one, names, vrf):
-            found.runs_mld = not one.take("disable")
+    for entry in _all_first(protocols.at("mld", "interface")):
+        entry.is_used = True
+        for found in _named(device, entry, names, vrf):
+            found.runs_mld = not entry.take("disable")
 
 
 def _interfaces(igmp: Node, names: Names) -> list[Node]:
     """Return the IGMP interfaces, including those listed without the ``interface`` keyword."""
     listed = igmp.at("interface")
     found = _all_first(listed)
-    for one in igmp.below:
-        if _INTERFACE.match(one.word):
-            found.append(one)
-        elif one.word.startswith(("$", "<")):
-            names.doubt(one, "expected an interface name")
+    for child in igmp.below:
+        if _INTERFACE.match(child.word):
+            found.append(child)
+        elif child.word.startswith(("$", "<")):
+            names.doubt(child, "expected an interface name")
     return found
 
 
 def _all_first(interfaces: Node | None) -> list[Node]:
     """Return the interfaces with ``all`` first, so that specific settings override it."""
     below = interfaces.below if interfaces is not None else ()
-    return sorted(below, key=lambda one: one.word != "all")
+    return sorted(below, key=lambda node: node.word != "all")
 
 
-def _named(device: Device, one: Node, names: Names, vrf: str) -> list[Routed]:
+def _named(device: Device, node: Node, names: Names, vrf: str) -> list[Routed]:
     """Return the named interface. ``all`` selects the instance's interfaces except loopbacks."""
-    if one.word == "all":
+    if node.word == "all":
         found = device.routed.values()
-        return [each for each in found if each.vrf == vrf and not each.name.startswith("lo")]
+        return [
+            interface for interface in found if interface.vrf == vrf and not interface.name.startswith("lo")
+        ]
     unseen = Routed(
-        name=one.word, vlan=names.routed.get(one.word), address="none" if device.release else "unknown"
+        name=node.word, vlan=names.routed.get(node.word), address="none" if device.release else "unknown"
     )
-    return [device.routed.setdefault(one.word, unseen)]
+    return [device.routed.setdefault(node.word, unseen)]

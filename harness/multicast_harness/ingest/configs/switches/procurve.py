@@ -62,11 +62,11 @@ def _listed(text: str) -> list[str] | None:
     return found and [port.capitalize() if port[:3].lower() == "trk" else port for port in found]
 
 
-def _trunk(device: Device, one: Statement, ledger: Ledger) -> None:
+def _trunk(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse a line such as ``trunk 1-4 trk1 lacp``, which combines ports into a LAG."""
-    match () if one.is_no else one.words:
+    match () if statement.is_no else statement.words:
         case ("trunk", which, name, *how) if (
-            not one.is_no and (members := _listed(which)) and (lag := _listed(name))
+            not statement.is_no and (members := _listed(which)) and (lag := _listed(name))
         ):
             for member in members:
                 interfaces.bundle(
@@ -75,24 +75,24 @@ def _trunk(device: Device, one: Statement, ledger: Ledger) -> None:
                     lag[0],
                     "lacp" if "lacp" in " ".join(how).lower() else "static",
                 )
-            ledger.use(one.line)
+            ledger.use(statement.line)
         case _:
-            ledger.doubt(one.line, "expected a port list followed by a trunk name")
+            ledger.doubt(statement.line, "expected a port list followed by a trunk name")
 
 
 # --- VLANs and their IGMP -----------------------------------------------------------------------------------
 
 
-def _vlan(device: Device, one: Statement, ledger: Ledger) -> None:
-    numbers = vlans(one.words[1])
-    if numbers is None or (one.is_no and len(one.words) == 2):
-        ledger.doubt(one.line, "the VLAN ID is invalid, or the VLAN is being removed")
+def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
+    numbers = vlans(statement.words[1])
+    if numbers is None or (statement.is_no and len(statement.words) == 2):
+        ledger.doubt(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
-    ledger.use(one.line)
-    about(ledger, one, *map(vlan_subject, numbers))
-    inline = Statement(line=one.line, words=one.words[2:], is_no=one.is_no)
+    ledger.use(statement.line)
+    about(ledger, statement, *map(vlan_subject, numbers))
+    inline = Statement(line=statement.line, words=statement.words[2:], is_no=statement.is_no)
     for vlan in map(device.vlan, numbers):
-        for child in (inline, *one.children) if inline.words else one.children:
+        for child in (inline, *statement.children) if inline.words else statement.children:
             if _of_vlan(device, vlan, child):
                 ledger.use(child.line)
             elif child is inline:
@@ -151,46 +151,48 @@ def _snooping(groups: Groups, vlan: int, rest: tuple[str, ...], *, is_no: bool) 
     return True
 
 
-def _jumbo(device: Device, one: Statement, ledger: Ledger) -> None:
+def _jumbo(device: Device, statement: Statement, ledger: Ledger) -> None:
     """Parse a line such as ``jumbo max-frame-size 9216``.
 
     It applies to the VLANs with ``jumbo``. Their ports forward frames of this size in all VLANs.
     """
     size = (
-        interfaces.whole(one.words[2:]) if one.begins("jumbo", "max-frame-size") and not one.is_no else None
+        interfaces.whole(statement.words[2:])
+        if statement.begins("jumbo", "max-frame-size") and not statement.is_no
+        else None
     )
     for vlan in device.vlans.values():
         vlan.mtu = size or vlan.mtu if vlan.mtu else None
-    ledger.use(one.line)
+    ledger.use(statement.line)
 
 
-def _of_switch(device: Device, one: Statement, ledger: Ledger) -> None:
-    match one.words:
+def _global_setting(device: Device, statement: Statement, ledger: Ledger) -> None:
+    match statement.words:
         case ("igmp", "filter-unknown-mcast"):
-            device.snooping.settings["drop_unknown"] = not one.is_no
+            device.snooping.settings["drop_unknown"] = not statement.is_no
         case ("igmp", "lookup-mode", mode):
-            device.snooping.settings["lookup"] = "mac" if one.is_no else mode
-        case ("igmp", "fastlearn", *which) if which and not one.is_no:
+            device.snooping.settings["lookup"] = "mac" if statement.is_no else mode
+        case ("igmp", "fastlearn", *which) if which and not statement.is_no:
             device.snooping.settings["fast_learn"] = "".join(which)
         case _:
             return
-    ledger.use(one.line)
+    ledger.use(statement.line)
 
 
 # --- ports --------------------------------------------------------------------------------------------------
 
 
-def _interface(device: Device, one: Statement, ledger: Ledger) -> None:
-    names = _listed(one.words[1])
+def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+    names = _listed(statement.words[1])
     if names is None:
         return
-    ledger.use(one.line)
-    about(ledger, one, *names)
-    if one.words[2:]:
-        ledger.doubt(one.line, "settings on the interface line itself are not parsed")
+    ledger.use(statement.line)
+    about(ledger, statement, *names)
+    if statement.words[2:]:
+        ledger.doubt(statement.line, "settings on the interface line itself are not parsed")
     for name in names:
         port = device.lag(name) if name.startswith("Trk") else device.port(name)
-        for child in one.children:
+        for child in statement.children:
             if _of_port(device, port, child):
                 ledger.use(child.line)
 
@@ -212,7 +214,7 @@ _READERS = (
     (("hostname",), interfaces.read_hostname),
     (("trunk",), _trunk),
     (("vlan",), _vlan),
-    (("igmp",), _of_switch),
+    (("igmp",), _global_setting),
     (("interface",), _interface),
 )
 

@@ -120,11 +120,11 @@ def _bridges(device: Device, found: Tables) -> None:
     for row in found.of("interface bridge"):
         name = row.get("name")
         snooping = State.DEFAULT_DISABLED
-        if said := row.get("igmp-snooping"):
-            snooping = state(said == "yes")
+        if configured := row.get("igmp-snooping"):
+            snooping = state(configured == "yes")
         querier = State.DEFAULT_DISABLED
-        if said := row.get("multicast-querier"):
-            querier = state(said == "yes")
+        if configured := row.get("multicast-querier"):
+            querier = state(configured == "yes")
         if querier is State.ENABLED and not snooping.is_on:
             querier = State.WITHOUT_EFFECT
         device.bridges[name] = Bridge(
@@ -175,7 +175,7 @@ def _members(found: Tables) -> Iterator[tuple[Row, str]]:
         lists.setdefault(row.get("list"), []).append(row.get("interface"))
     for row in found.of("interface bridge port"):
         name = row.get("interface")
-        yield from ((row, one) for one in lists.get(name, (name,)))
+        yield from ((row, member) for member in lists.get(name, (name,)))
         if name in lists:
             lists[name] = []  # a port can belong to only one bridge
 
@@ -252,7 +252,7 @@ def _mode(device: Device, port: Port, tagged: set[int]) -> None:
         port.mode = "trunk" if port.mode == "default" else port.mode
     elif port.native is not None and port.mode == "default":
         port.mode, port.vlan, port.native = "access", port.native, None
-    device.named.update({one for one in (port.vlan, port.native) if one})
+    device.named.update({vlan_id for vlan_id in (port.vlan, port.native) if vlan_id})
 
 
 def _groups(device: Device, found: Tables) -> None:
@@ -294,7 +294,7 @@ def _address(text: str) -> str:
         return "masked"
 
 
-_SURE = (
+_CONCLUSIVE_MARKS = (
     r"# .{0,40} by RouterOS \d|#\s+platform: MikroTik|/interface[ /](?:bridge|ethernet|bonding|vlan)\b"
     r"|\[[\w.+-]+@[^\]\s]+\] ?(?:/[\w /-]*)?> "
 )
@@ -305,7 +305,7 @@ PLATFORMS = (
         profile="mikrotik",
         read=_read,
         marks=(
-            _SURE,
+            _CONCLUSIVE_MARKS,
             r"/(?:ip|system|routing|interface|tool|queue|user)[ /][a-z]|set \[ ?find ",
             r"add (?:[\w.-]+=\S+ ){0,9}(?:interface|bridge|name)=",
         ),

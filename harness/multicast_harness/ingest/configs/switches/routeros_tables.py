@@ -23,7 +23,7 @@ _WORD = re.compile(
     rf"(?P<key>[\w.-]{{1,60}})=(?P<value>{_QUOTED}|\[[^\]]{{0,400}}\]|[^\s\"]*)"
     rf"|(?P<find>\[[^\]]{{0,400}}\])|(?P<word>{_QUOTED}|\S{{1,4000}})"
 )
-_MOST_COMPARED = 2_000_000
+_MAX_ROWS_SEARCHED = 2_000_000
 """The limit on the total number of rows searched for the targets of ``set``."""
 
 
@@ -53,7 +53,7 @@ class Tables:
     comments: list[Line] = field(default_factory=list)
     unclear: list[tuple[str, Line]] = field(default_factory=list)
     """The lines, each with its menu, whose targets can only be resolved on the device."""
-    left: int = _MOST_COMPARED
+    left: int = _MAX_ROWS_SEARCHED
 
     def of(self, menu: str) -> Sequence[Row]:
         """Return the rows of a menu that are not disabled."""
@@ -84,7 +84,7 @@ def tables(ledger: Ledger) -> Tables:
     for line, whole in _joined(ledger):
         text = whole
         if text.startswith("#"):
-            if " by RouterOS " in text and any(" by RouterOS " in one.text for one in found.comments):
+            if " by RouterOS " in text and any(" by RouterOS " in comment.text for comment in found.comments):
                 ledger.doubt(line, ANOTHER)
                 break
             ledger.pass_over(line)
@@ -224,12 +224,12 @@ def _chosen(found: Tables, menu: str, command: _Command) -> list[Row] | None:
         return None
     wanted = [{**command.wanted, "name": name} for name in command.names] or [command.wanted]
     chosen: list[Row] = []
-    for one in wanted:
-        rows = found.matching(menu, one)
-        if not rows and command.finds and not one:
+    for conditions in wanted:
+        rows = found.matching(menu, conditions)
+        if not rows and command.finds and not conditions:
             return None
         if not rows and command.verb != "remove":
-            rows = [Row(values=dict(one))]
+            rows = [Row(values=dict(conditions))]
             found.rows[menu].extend(rows)
         chosen.extend(rows)
     return chosen

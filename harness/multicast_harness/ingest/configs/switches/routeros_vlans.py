@@ -13,7 +13,7 @@ from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.switches.interfaces import add_ports
 from multicast_harness.ingest.configs.switches.routeros_tables import Tables
 
-_OF_QUERIER = {
+_QUERIER_SETTINGS = {
     "igmp_version": "version",
     "query_interval": "interval",
     "max_response": "max_response",
@@ -22,7 +22,7 @@ _OF_QUERIER = {
     "startup_count": "startup_count",
     "last_member_interval": "last_member_interval",
 }
-_OF_SNOOPING = {"membership_interval": "membership_interval"}
+_SNOOPING_SETTINGS = {"membership_interval": "membership_interval"}
 _OWN = 1
 """The VLAN of a bridge that has no ``pvid``."""
 
@@ -30,11 +30,11 @@ _OWN = 1
 def tell_switch(device: Device, found: Tables) -> None:
     """Derive the snooping and querier settings from the bridges, per VLAN if a bridge is VLAN-aware."""
     bridges = tuple(device.bridges.values())
-    device.snooping.state = _common({one.snooping for one in bridges})
-    device.querier.state = _common({one.querier for one in bridges})
+    device.snooping.state = _common({bridge.snooping for bridge in bridges})
+    device.querier.state = _common({bridge.querier for bridge in bridges})
     if len(bridges) == 1:
-        device.snooping.settings.update(_named(bridges[0].settings, _OF_SNOOPING))
-        device.querier.settings.update(_named(bridges[0].settings, _OF_QUERIER))
+        device.snooping.settings.update(_named(bridges[0].settings, _SNOOPING_SETTINGS))
+        device.querier.settings.update(_named(bridges[0].settings, _QUERIER_SETTINGS))
     for bridge in bridges:
         permanent = [
             port for port, options in bridge.port_options.items() if options.get("router") == "permanent"
@@ -46,7 +46,7 @@ def tell_switch(device: Device, found: Tables) -> None:
         if bridge.vlan_aware:
             for vlan in _vlans_of(bridge, found):
                 _in_vlan(device, bridge, vlan, is_own=str(vlan) == (own.get(bridge.name) or str(_OWN)))
-    if any(one.snooping.is_on for one in bridges):
+    if any(bridge.snooping.is_on for bridge in bridges):
         device.mld.snooping, device.mld.querier = deepcopy(device.snooping), deepcopy(device.querier)
         for querier in (device.mld.querier, *device.mld.querier.vlans.values()):
             querier.settings.pop("version", None)
@@ -70,13 +70,13 @@ def _vlans_of(bridge: Bridge, found: Tables) -> set[int]:
 def _in_vlan(device: Device, bridge: Bridge, vlan: int, *, is_own: bool) -> None:
     if device.snooping.state is State.BY_BRIDGE:
         device.snooping.of(vlan).state = bridge.snooping
-        device.snooping.of(vlan).settings.update(_named(bridge.settings, _OF_SNOOPING))
+        device.snooping.of(vlan).settings.update(_named(bridge.settings, _SNOOPING_SETTINGS))
     asks = bridge.querier is State.ENABLED
     if asks and not is_own:
         device.querier.of(vlan).state = State.DISABLED
     elif device.querier.state is State.BY_BRIDGE:
         device.querier.of(vlan).state = bridge.querier
-        device.querier.of(vlan).settings.update(_named(bridge.settings, _OF_QUERIER) if asks else {})
+        device.querier.of(vlan).settings.update(_named(bridge.settings, _QUERIER_SETTINGS) if asks else {})
 
 
 def _named(settings: Settings, names: dict[str, str]) -> Settings:

@@ -29,7 +29,7 @@ _BEGINS = re.compile(
     r"|monitor session|ip (?:arp inspection|dhcp snooping) vlan|mac address-table|vtp|system)\b"
 )
 _EXEC_COMMANDS = ("show", "sh ", "conf", "end", "exit", "wr", "term", "copy run", "do sh", "logout")
-_WITHIN = re.compile(r"^\S*\((?:config|conf)-[\w/-]+\) ?#")
+_SUBMODE_PROMPT = re.compile(r"^\S*\((?:config|conf)-[\w/-]+\) ?#")
 """Matches a sub-mode prompt. A command typed at this prompt belongs to the preceding block."""
 _COMMANDS = {
     "": (
@@ -87,9 +87,9 @@ def statements(ledger: Ledger, *, negation: str = "no") -> tuple[Statement, ...]
     found: list[Statement] = []
     above: list[tuple[int, Statement]] = []
     for line in kept:
-        one = _statement(line, negation)
+        statement = _statement(line, negation)
         indent = _flat_indent(line.text, above) if flat else len(line.text) - len(line.text.lstrip())
-        nest(found, above, one, indent)
+        nest(found, above, statement, indent)
     record(ledger, found, negation)
     return tuple(found)
 
@@ -107,9 +107,9 @@ def nest(found: list[Statement], above: list[tuple[int, Statement]], one: Statem
 
 def every(found: Iterable[Statement]) -> Iterator[Statement]:
     """Yield the statements and all their descendants, depth first."""
-    for one in found:
-        yield one
-        yield from every(one.children)
+    for statement in found:
+        yield statement
+        yield from every(statement.children)
 
 
 def _flat_indent(text: str, above: Sequence[tuple[int, Statement]]) -> int:
@@ -125,7 +125,7 @@ def _statement(line: Line, negation: str) -> Statement:
         "ip",
         "add",
     ):
-        words = _in_full(words)
+        words = _expand_abbreviations(words)
     is_no = words[0] == negation and len(words) > 1
     is_default = words[0] == "default" and len(words) > 1
     return Statement(line=line, words=words[is_no or is_default :], is_no=is_no, is_default=is_default)
@@ -157,23 +157,23 @@ def _settings(ledger: Ledger) -> Iterator[Line]:
                         "the banner is not terminated, so the lines after it may be treated as banner text",
                     )
         else:
-            asked = prompt(text)
-            if asked is None:
+            typed = prompt(text)
+            if typed is None:
                 yield line
-            elif asked.command and not asked.command.startswith(_EXEC_COMMANDS):
-                command = " ".join(_in_full(tuple(asked.command.split())))
-                is_within = _WITHIN.match(text) and not _BEGINS.match(command)
+            elif typed.command and not typed.command.startswith(_EXEC_COMMANDS):
+                command = " ".join(_expand_abbreviations(tuple(typed.command.split())))
+                is_within = _SUBMODE_PROMPT.match(text) and not _BEGINS.match(command)
                 yield Line(number=line.number, text=f" {command}" if is_within else command)
             else:
                 ledger.pass_over(line)
 
 
-def _in_full(words: tuple[str, ...]) -> tuple[str, ...]:
+def _expand_abbreviations(words: tuple[str, ...]) -> tuple[str, ...]:
     """Expand abbreviated keywords, for example ``sw mo tr`` to ``switchport mode trunk``."""
     found: list[str] = []
     known = _COMMANDS.get("", ())
     for word in words:
-        meant = [one for one in known if one.startswith(word.lower())]
+        meant = [keyword for keyword in known if keyword.startswith(word.lower())]
         found.append(meant[0] if len(meant) == 1 and word not in known else word)
         known = _COMMANDS.get("" if found == ["no"] else found[-1], ()) if known else ()
     return tuple(found)

@@ -27,7 +27,7 @@ _VIEW = re.compile(
 _HEADER = re.compile(
     r"^header (?:incoming|legal|login|motd|shell)(?: information)? (?P<mark>\S)(?P<text>.*)$"
 )
-_LONGEST_HEADER = 100
+_MAX_HEADER_LINES = 100
 """The maximum number of lines in a header. The vendors allow 2000 characters."""
 _ENDS = frozenset({"quit", "return", "commit", "save", "system-view"})
 _OPENS = re.compile(
@@ -36,7 +36,7 @@ _OPENS = re.compile(
     r"|port-group |radius scheme |rip \d+$|route-policy |stp region-configuration$|user-interface "
     r"|traffic (?:classifier|behavior)|user-group |igmp-snooping$|mld-snooping$|vlan \d+$|vlan \d+ to \d+$)"
 )
-_OF_SYSTEM = re.compile(
+_SYSTEM_COMMAND = re.compile(
     r"(?:undo )?(?:sysname|ip route-static|snmp-agent|ntp|ssh|stelnet|telnet|info-center|clock"
     r"|multicast routing|vlan batch|stp (?:enable|mode|global)|version [57]\.)"
 )
@@ -53,15 +53,15 @@ def views(ledger: Ledger) -> tuple[Statement, ...]:
         if line is None:
             above.clear()
             continue
-        one = _statement(line)
+        statement = _statement(line)
         indent = _flat_indent(line.text, above) if flat else len(line.text) - len(line.text.lstrip())
-        nest(found, above, one, indent)
+        nest(found, above, statement, indent)
     record(ledger, found, "undo")
     return tuple(found)
 
 
 def _flat_indent(text: str, above: Sequence[tuple[int, Statement]]) -> int:
-    if not above or _OPENS.match(text) or _OF_SYSTEM.match(text):
+    if not above or _OPENS.match(text) or _SYSTEM_COMMAND.match(text):
         return 0
     return 1 if _OPENS.match(above[0][1].line.text) else 0
 
@@ -115,14 +115,14 @@ class _Session:
             yield None
             yield Line(number=line.number, text=command)
             return
-        told = _VIEW.search(where)
+        view_match = _VIEW.search(where)
         if self.opened_at and where.startswith(f"{self.opened_at}-"):
             yield Line(number=line.number, text=f" {command}")
-        elif told is not None:
-            if self.view != told[0]:
+        elif view_match is not None:
+            if self.view != view_match[0]:
                 yield None
-                yield Line(number=line.number, text=_opening(told))
-            self.opened_at, self.view = "", told[0]
+                yield Line(number=line.number, text=_opening(view_match))
+            self.opened_at, self.view = "", view_match[0]
             yield Line(number=line.number, text=f" {command}")
         else:
             self.opened_at = self.view = ""
@@ -130,16 +130,16 @@ class _Session:
             yield Line(number=line.number, text=command)
 
 
-def _opening(told: re.Match[str]) -> str:
+def _opening(view_match: re.Match[str]) -> str:
     """Return the command that opens the view shown in a prompt."""
-    if told["port"]:
-        return f"interface {told['port']}"
-    return f"vlan {told['number']}" if told["vlan"] else str(told["snooping"])
+    if view_match["port"]:
+        return f"interface {view_match['port']}"
+    return f"vlan {view_match['number']}" if view_match["vlan"] else str(view_match["snooping"])
 
 
 def _end_of_header(lines: Sequence[Line], at: int, mark: str, text: str) -> int:
     """Return the index after the line that contains the closing delimiter of a header."""
     if mark in text:
         return at + 1
-    following = range(at + 1, min(at + _LONGEST_HEADER, len(lines)))
+    following = range(at + 1, min(at + _MAX_HEADER_LINES, len(lines)))
     return next((number + 1 for number in following if mark in lines[number].text), at + 1)

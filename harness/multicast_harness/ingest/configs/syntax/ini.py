@@ -37,7 +37,7 @@ class Section:
 
     def last(self, key: str) -> str:
         """Return the last value of a single-valued key, or an empty string if the key is missing."""
-        return next((one.value for one in reversed(self.entries) if one.key == key), "")
+        return next((entry.value for entry in reversed(self.entries) if entry.key == key), "")
 
 
 def sections(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Section]:

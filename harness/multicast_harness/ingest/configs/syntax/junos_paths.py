@@ -28,11 +28,11 @@ _SETTING = re.compile(r"^(?:set|delete|deactivate|activate|insert|rename|copy|an
 _SET_WORD = re.compile(r'"(?:[^"\\]|\\.)*"|"[^"]*$|[^\s"]+')
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|".*$|/\*|#.*$|<[^<>\s]*>|[{};]|[^\s{};"]+')
 _TAGS = frozenset(("inactive:", "active:", "replace:", "delete:", "protect:", "unprotect:"))
-_DEEPEST = 60
+_MAX_DEPTH = 60
 """The maximum number of words in a path, more than twice that of any real statement."""
-_LONGEST_TEXT = 200
+_MAX_STRING_LINES = 200
 """The maximum number of lines in a quoted string."""
-_OF_PROTOCOLS = frozenset(("igmp", "igmp-snooping", "mld", "mld-snooping", "pim"))
+_PROTOCOL_KEYWORDS = frozenset(("igmp", "igmp-snooping", "mld", "mld-snooping", "pim"))
 _TOPS = re.compile(
     r"bridge-domains|ethernet-switching-options|forwarding-options|groups|interfaces|protocols"
     r"|routing-instances|routing-options|system|vlans"
@@ -98,7 +98,7 @@ class _Reader:
     def _begin(self, line: Line) -> None:
         self.blocks.clear()
         self._end()
-        if self.shown and len(self.shown) < _DEEPEST:
+        if self.shown and len(self.shown) < _MAX_DEPTH:
             self._node(self.shown).openers.append(line)
         else:
             self.ledger.pass_over(line)
@@ -109,7 +109,7 @@ class _Reader:
         """Handle a command such as ``set``, ``delete`` or ``deactivate``."""
         verb, *words = _path(text)
         path = self._absolute(words)
-        if not path or len(path) > _DEEPEST:
+        if not path or len(path) > _MAX_DEPTH:
             return
         if verb == "set":
             for statement in _statements(path):
@@ -183,17 +183,17 @@ class _Reader:
             tags = [word for word in self.words if word in _TAGS]
             words = [word for word in self.words if word not in _TAGS] if tags else self.words
             if not self.blocks:
-                words = self._home(words)
+                words = self._complete_path(words)
             self._statement(block, words, tags, line, opens=mark == "{")
         elif mark == "{":
             self.blocks.append(block)
         self._end()
 
-    def _home(self, words: list[str]) -> list[str]:
+    def _complete_path(self, words: list[str]) -> list[str]:
         """Complete the path of a fragment whose first word identifies its hierarchy."""
         if self.shown:
             return words[1:] if words[0] == self.shown[-1] and len(words) > 1 else words
-        if words[:1] and words[0] in _OF_PROTOCOLS:
+        if words[:1] and words[0] in _PROTOCOL_KEYWORDS:
             return ["protocols", *words]
         return ["interfaces", *words] if words[:1] and _PORT.match(words[0]) else words
 
@@ -203,8 +203,8 @@ class _Reader:
         at = self.opened_list if 0 <= self.opened_list < len(words) else len(words) - 1
         before = (*block, *words[:at])
         if opens:
-            self.blocks.append((*block, *words)[:_DEEPEST])
-        if len(before) >= _DEEPEST:
+            self.blocks.append((*block, *words)[:_MAX_DEPTH])
+        if len(before) >= _MAX_DEPTH:
             self.ledger.doubt(line, "this statement is nested too deeply")
             return
         for value in words[at:]:
@@ -301,7 +301,7 @@ def _without_texts(ledger: Ledger) -> Iterator[Line]:
 
 def _end_of_text(lines: Sequence[Line], at: int) -> int:
     """Return the index of the line that ends a quoted string, or 0 if a statement comes first."""
-    for number in range(at, min(at + _LONGEST_TEXT, len(lines))):
+    for number in range(at, min(at + _MAX_STRING_LINES, len(lines))):
         text = lines[number].text.strip()
         if _is_open(text):
             return number

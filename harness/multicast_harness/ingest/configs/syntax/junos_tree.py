@@ -66,7 +66,7 @@ class Node:
     def makes_room(self, word: str, ledger: Ledger) -> None:
         """Remove the old value of a single-valued keyword before ``word`` replaces it."""
         if self.children and word not in self.children and self._has_one_value:
-            for other in [one.word for one in self.children.values() if not one.children]:
+            for other in [child.word for child in self.children.values() if not child.children]:
                 self.drop(other, ledger)
 
     @property
@@ -115,7 +115,7 @@ class Node:
         """Return the integer at a path and mark it as used."""
         found = self.at(*words)
         for child in found.below if found is not None else ():
-            if child.word.isascii() and child.word.isdigit() and len(child.word) < _LONGEST_NUMBER:
+            if child.word.isascii() and child.word.isdigit() and len(child.word) < _MAX_DIGITS:
                 child.is_used = True
                 return int(child.word)
         return None
@@ -141,7 +141,7 @@ class Node:
         return tuple(child for child in self.children.values() if not child.is_off)
 
 
-_LONGEST_NUMBER = 12
+_MAX_DIGITS = 12
 _DECIMAL = re.compile(r"[0-9]{1,9}(?:\.[0-9]{1,6})?")
 Judge = Callable[[tuple[str, ...]], Fate | None]
 
@@ -153,7 +153,7 @@ def settle(root: Node, ledger: Ledger, judge: Judge) -> None:
     """
     open_lines: set[int] = set()
     decided: list[tuple[Line, Fate]] = []
-    _settle(root, (), ledger, judge, open_lines, decided)
+    _classify_node(root, (), ledger, judge, open_lines, decided)
     for line, fate in decided:
         if line.number in open_lines:
             continue
@@ -163,7 +163,7 @@ def settle(root: Node, ledger: Ledger, judge: Judge) -> None:
             ledger.note(line, fate)
 
 
-def _settle(
+def _classify_node(
     node: Node,
     path: tuple[str, ...],
     ledger: Ledger,
@@ -178,7 +178,7 @@ def _settle(
         return node.is_used
     used = node.is_used
     for word, child in node.children.items():
-        used |= _settle(child, (*path, word), ledger, judge, open_lines, decided)
+        used |= _classify_node(child, (*path, word), ledger, judge, open_lines, decided)
     fate = Fate.USED if node.is_used or not node.lines else judge(path)
     for line in node.lines:
         if fate is not Fate.WITHOUT_INFLUENCE:

@@ -49,8 +49,8 @@ _BANNER = re.compile(
     r"(?:banner|set clibanner)(?:\s+(?:motd|login|exec|incoming|prompt-timeout|post-login))?"
     r"(?:\s+(?P<mark>\S.*))?$"
 )
-_MOST_OF_BANNER = 200
-_DEEPEST = 20
+_MAX_BANNER_LINES = 200
+_MAX_DEPTH = 20
 """The maximum nesting depth. Deeper blocks become siblings of the deepest block."""
 _BEGINS = re.compile(
     r"(?:no )?(?:router|line|class-map|policy-map|route-map|(?:ip |mac |ipv6 )?access-list|ip route|vsx"
@@ -85,7 +85,7 @@ class Grammar:
     by_exit: bool = False
 
 
-class _Stands(Enum):
+class _Position(Enum):
     """The position of a line, where something other than its indentation determines it."""
 
     AS_INDENTED = auto()
@@ -99,7 +99,7 @@ class _Stands(Enum):
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Row:
     line: Line
-    stands: _Stands = _Stands.AS_INDENTED
+    stands: _Position = _Position.AS_INDENTED
 
     @property
     def indent(self) -> int:
@@ -119,12 +119,12 @@ def read_each(
 
     Interface, VLAN and LAG statements without a name are skipped.
     """
-    for one in found:
-        if len(one.words) == 1 and one.words[0] in _WITH_LINES:
+    for statement in found:
+        if len(statement.words) == 1 and statement.words[0] in _WITH_LINES:
             continue
-        reader = next((reader for words, reader in readers if one.begins(*words)), None)
+        reader = next((reader for words, reader in readers if statement.begins(*words)), None)
         if reader is not None:
-            reader(device, one, ledger)
+            reader(device, statement, ledger)
 
 
 def read_heading(ledger: Ledger, device: Device, pattern: re.Pattern[str]) -> None:
@@ -148,16 +148,16 @@ def ignore(device: Device, one: Statement, ledger: Ledger) -> None:
 def sections(ledger: Ledger, grammar: Grammar) -> tuple[Statement, ...]:
     """Parse the text and return its top-level statements with their children."""
     rows = tuple(_rows(ledger, grammar))
-    indents = {row.indent for row in rows if row.stands is _Stands.AS_INDENTED}
-    walk = _Walk(ledger=ledger, grammar=grammar, base=min(indents, default=0))
+    indents = {row.indent for row in rows if row.stands is _Position.AS_INDENTED}
+    walk = _BlockBuilder(ledger=ledger, grammar=grammar, base=min(indents, default=0))
     is_flat = grammar.by_exit or len(indents) < 2
     for row in rows:
-        if row.stands is _Stands.AT_END:
+        if row.stands is _Position.AT_END:
             walk.end(row, is_flat=is_flat)
-        elif row.stands is _Stands.AT_BARE:
+        elif row.stands is _Position.AT_BARE:
             if grammar.bare_ends or (is_flat and not grammar.by_exit):
                 walk.end(row, is_flat=is_flat)
-        elif row.stands is _Stands.AS_INDENTED and not is_flat:
+        elif row.stands is _Position.AS_INDENTED and not is_flat:
             walk.take_indented(row)
         else:
             walk.take_flat(row)
@@ -165,7 +165,7 @@ def sections(ledger: Ledger, grammar: Grammar) -> tuple[Statement, ...]:
     return tuple(walk.found)
 
 
-class _Walk:
+class _BlockBuilder:
     """Assigns consecutive lines to their blocks."""
 
     def __init__(self, *, ledger: Ledger, grammar: Grammar, base: int) -> None:
@@ -181,38 +181,38 @@ class _Walk:
             self._above.clear()
 
     def take_flat(self, row: _Row) -> None:
-        one = _statement(row.line)
-        text = _said(one)
+        statement = _statement(row.line)
+        text = _expanded_text(statement)
         is_head = self._grammar.heads.match(text) is not None
-        if is_head or row.stands is _Stands.OUTSIDE or _BEGINS.match(text):
+        if is_head or row.stands is _Position.OUTSIDE or _BEGINS.match(text):
             self._above.clear()
         if self._above:
-            self._above[0][1].children.append(one)
-        elif row.stands is _Stands.INSIDE and not is_head:
-            self._miss(row.line)
+            self._above[0][1].children.append(statement)
+        elif row.stands is _Position.INSIDE and not is_head:
+            self._report_missing_header(row.line)
         else:
-            self.found.append(one)
-            self._above = [(self._base, one)] if is_head and one.words[0] in _WITH_LINES else []
+            self.found.append(statement)
+            self._above = [(self._base, statement)] if is_head and statement.words[0] in _WITH_LINES else []
 
     def take_indented(self, row: _Row) -> None:
-        one, indent = _statement(row.line), row.indent
-        is_head = self._grammar.heads.match(_said(one)) is not None
-        if is_head and (not self._above or self._grammar.heads.match(_said(self._above[0][1]))):
+        statement, indent = _statement(row.line), row.indent
+        is_head = self._grammar.heads.match(_expanded_text(statement)) is not None
+        if is_head and (not self._above or self._grammar.heads.match(_expanded_text(self._above[0][1]))):
             self._above.clear()
             self._base = indent
-        while self._above and (self._above[-1][0] >= indent or len(self._above) > _DEEPEST):
+        while self._above and (self._above[-1][0] >= indent or len(self._above) > _MAX_DEPTH):
             self._above.pop()
         if self._above:
-            self._above[-1][1].children.append(one)
+            self._above[-1][1].children.append(statement)
         elif indent > self._base:
-            self._miss(row.line)
+            self._report_missing_header(row.line)
             return
         else:
             self._base = indent
-            self.found.append(one)
-        self._above.append((indent, one))
+            self.found.append(statement)
+        self._above.append((indent, statement))
 
-    def _miss(self, line: Line) -> None:
+    def _report_missing_header(self, line: Line) -> None:
         """Record a line whose block header is missing from the text."""
         text = " ".join(line.text.split())
         self._ledger.record(line, text)
@@ -227,16 +227,16 @@ def _statement(line: Line) -> Statement:
     return Statement(line=line, words=(_SHORT.get(words[0], words[0]), *words[1:]), is_no=is_no)
 
 
-def _said(one: Statement) -> str:
+def _expanded_text(statement: Statement) -> str:
     """Return the text of a statement with its first keyword expanded."""
-    return " ".join(("no", *one.words) if one.is_no else one.words)
+    return " ".join(("no", *statement.words) if statement.is_no else statement.words)
 
 
 # --- lines that can set something ---------------------------------------------------------------------------
 
 
 def _rows(ledger: Ledger, grammar: Grammar) -> Iterator[_Row]:
-    is_output, banner_ends, stands = False, -1, _Stands.AS_INDENTED
+    is_output, banner_ends, stands = False, -1, _Position.AS_INDENTED
     base = min((len(line.text) - len(line.text.lstrip()) for line in ledger.lines if line.text), default=0)
     for at, line in enumerate(ledger.lines):
         text = line.text.strip()
@@ -244,12 +244,12 @@ def _rows(ledger: Ledger, grammar: Grammar) -> Iterator[_Row]:
             continue
         typed = None if at <= banner_ends else _typed(line, base)
         if typed is not None:
-            is_output, stands = _is_output(typed.line.text), _Stands.AS_INDENTED
+            is_output, stands = _is_output(typed.line.text), _Position.AS_INDENTED
             if is_output or _changes_nothing(typed.line.text):
                 ledger.pass_over(line)
             else:
-                stands = _Stands.BEHIND_TYPED
-                if typed.stands is _Stands.AT_END:
+                stands = _Position.BEHIND_TYPED
+                if typed.stands is _Position.AT_END:
                     ledger.pass_over(line)
                 yield typed
             continue
@@ -259,10 +259,10 @@ def _rows(ledger: Ledger, grammar: Grammar) -> Iterator[_Row]:
         elif text[0] in grammar.comments:
             ledger.pass_over(line)
             if text == "!":
-                yield _Row(line=line, stands=_Stands.AT_BARE)
+                yield _Row(line=line, stands=_Position.AT_BARE)
         elif text in {"exit", "end", "quit"}:
             ledger.pass_over(line)
-            yield _Row(line=line, stands=_Stands.AT_END)
+            yield _Row(line=line, stands=_Position.AT_END)
         elif (banner := _BANNER.match(text)) is not None:
             ledger.pass_over(line)
             banner_ends = _end_of_banner(ledger.lines, at, banner["mark"] or "")
@@ -277,7 +277,7 @@ def _typed(line: Line, base: int) -> _Row | None:
     """
     text = line.text[base:]
     if (starred := _STARRED.match(text)) is not None:
-        return _Row(line=Line(number=line.number, text=starred["command"]), stands=_Stands.OUTSIDE)
+        return _Row(line=Line(number=line.number, text=starred["command"]), stands=_Position.OUTSIDE)
     if "#" not in text and ">" not in text and not text.startswith("sh"):
         return None
     mode = _MODE.match(text)
@@ -288,13 +288,13 @@ def _typed(line: Line, base: int) -> _Row | None:
     elif exec_ is not None and _changes_nothing(exec_["command"] or "enable"):
         command, is_outside = exec_["command"], True
     else:
-        asked = prompt(text)
-        if asked is None or not (asked.host or _SHOW.match(asked.command)):
+        parsed = prompt(text)
+        if parsed is None or not (parsed.host or _SHOW.match(parsed.command)):
             return None
-        command, is_outside = asked.command, True
-    stands = _Stands.OUTSIDE if is_outside else _Stands.INSIDE
+        command, is_outside = parsed.command, True
+    stands = _Position.OUTSIDE if is_outside else _Position.INSIDE
     if command in {"exit", "end", "quit"}:
-        stands = _Stands.AT_END
+        stands = _Position.AT_END
     return _Row(line=Line(number=line.number, text=command or "enable"), stands=stands)
 
 
@@ -313,7 +313,7 @@ def _end_of_banner(lines: Sequence[Line], at: int, text: str) -> int:
     mark = text[:2] if text.startswith("^C") else text[:1]
     if not mark or mark.isalnum() or mark in text[len(mark) :]:
         return at
-    for behind in range(at + 1, min(len(lines), at + _MOST_OF_BANNER)):
+    for behind in range(at + 1, min(len(lines), at + _MAX_BANNER_LINES)):
         if mark in lines[behind].text:
             return behind
     return at
