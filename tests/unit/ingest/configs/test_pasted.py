@@ -109,5 +109,7 @@ def test_a_fragment_does_not_show_that_the_querier_is_off():
 @pytest.mark.parametrize("path", sorted(GOLDEN.glob("*/in.*")), ids=lambda path: path.parent.name)
 def test_read_finds_the_facts_of_every_configuration_that_import_parses(path):
     text = path.read_text(encoding="utf-8")
-    found = {in_words(fact).partition(", own querier")[0] for fact in read(text).facts}
-    assert {in_words(fact).partition(", own querier")[0] for fact in facts(read_configuration(text))} <= found
+    found = {in_words(fact).partition(", local querier")[0] for fact in read(text).facts}
+    assert {
+        in_words(fact).partition(", local querier")[0] for fact in facts(read_configuration(text))
+    } <= found
