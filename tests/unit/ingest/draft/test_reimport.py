@@ -228,8 +228,8 @@ def test_assumptions_from_before_the_record_are_replaced_and_printed(capsys):
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        (lambda text: f"# B\xfcro\n{text}".encode("latin-1"), "not UTF-8"),
-        (lambda text: text.replace("{44: {}}", "{44: {}", 1).encode(), "lacks"),
+        (lambda text: f"# B\xfcro\n{text}".encode("latin-1"), "not valid UTF-8"),
+        (lambda text: text.replace("{44: {}}", "{44: {}", 1).encode(), "is missing a"),
         (lambda text: text.replace("on: sw2", "on: sw9").encode(), "sw9"),
     ],
 )
