@@ -130,13 +130,15 @@ def _duration_s(
         speed = variant.scenario.speed
         ends_s = [stream.stop_s for stream in streams.all if stream.stop_s != UNENDING]
         ends_s += [end_s for tool in streams.tools if (end_s := ended_by_s(tool, speed)) != UNENDING]
-        moments_s = [one.start_s for one in streams.all]
-        moments_s += [one.start_of(host) for one in streams.tools for host in one.hosts]
+        moments_s = [stream.start_s for stream in streams.all]
+        moments_s += [tool.start_of(host) for tool in streams.tools for host in tool.hosts]
         moments_s += [action.at_s for action in actions]
         margin_s = max(LEAST_MARGIN_S, period_s)
         return round(max([horizon_s, *ends_s, *moments_s]) + margin_s, 6)
-    starts_s = list({one.name: one.start_s for one in reversed(streams.all)}.items())
-    starts_s += [(one.name, max(map(one.start_of, one.hosts), default=one.start_s)) for one in streams.tools]
+    starts_s = list({stream.name: stream.start_s for stream in reversed(streams.all)}.items())
+    starts_s += [
+        (tool.name, max(map(tool.start_of, tool.hosts), default=tool.start_s)) for tool in streams.tools
+    ]
     for name, start_s in starts_s:
         if start_s >= written_s:
             message = (

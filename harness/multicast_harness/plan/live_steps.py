@@ -28,7 +28,7 @@ from multicast_harness.scenario.tools import tool_of
 
 _SHORT = re.compile(r"\s*(?P<place>[^\s=:{}\[\]]+)\s*=(?P<value>.*)", re.DOTALL)
 _QUERIERS = frozenset({"querier", "mld_querier"})
-_MOMENTS = ("start", "stop")
+_TIME_KEYS = ("start", "stop")
 _EXAMPLES = "use a setting such as sw1.querier=on, or a timeline step such as 'link_down: n3'"
 
 
@@ -64,26 +64,26 @@ class LiveScenario:
         Raises StepError for errors in the added steps, and ScenarioError for errors in the file.
         """
         try:
-            variant = revised(self.variant, early=lambda tree: tree, late=self._laid_over)
+            variant = revised(self.variant, early=lambda tree: tree, late=self._apply_steps)
             return build(variant, ipv6=has_ipv6(self.variant.scenario))
         except ScenarioError as error:
             own = {step.where.file for step in self.steps}
-            told = [problem for problem in error.problems if problem.file in own]
-            if not told:
+            step_problems = [problem for problem in error.problems if problem.file in own]
+            if not step_problems:
                 raise
-            raise StepError("\n".join(dict.fromkeys(map(_told, told)))) from error
+            raise StepError("\n".join(dict.fromkeys(map(_format_problem, step_problems)))) from error
 
     def text(self) -> str:
         """Format the added steps as timeline entries."""
         return "".join(f"  - {{{flow(step)}}}\n" for step in self.steps)
 
-    def _laid_over(self, tree: Mapping) -> Mapping:
+    def _apply_steps(self, tree: Mapping) -> Mapping:
         """Return the tree with the steps appended and the duration and expectations removed."""
         changed: Node = tree
         for name in ("expect", "duration", *(("timeline",) if self.at_rest else ())):
             changed = put(changed, (name,), _null(tree))
         if self.at_rest:
-            changed = _without_moments(changed)
+            changed = _without_schedule(changed)
         assert isinstance(changed, Mapping)
         before = changed.get("timeline")
         items = (*(before.items if isinstance(before, Sequence) else ()), *self.steps)
@@ -100,7 +100,7 @@ def every_cable(plan: Plan) -> tuple[Cable, ...]:
     return (*own, *map(link_cable, plan.links))
 
 
-def _without_moments(tree: Node) -> Node:
+def _without_schedule(tree: Node) -> Node:
     """Remove the probe tools, and the start and stop times of streams and meshes."""
     traffic = tree.get("traffic") if isinstance(tree, Mapping) else None
     if not isinstance(traffic, Mapping):
@@ -109,7 +109,7 @@ def _without_moments(tree: Node) -> Node:
         if tool_of(to_data(use)):
             tree = put(tree, ("traffic", key.text), _null(use))
             continue
-        for name in _MOMENTS:
+        for name in _TIME_KEYS:
             if isinstance(use, Mapping) and use.get(name) is not None:
                 tree = put(tree, ("traffic", key.text, name), _null(use))
     return tree
@@ -127,7 +127,7 @@ def _read(text: str, plan: Plan, at_s: float) -> Mapping:
     place = Path(text)
     try:
         match = _SHORT.fullmatch(text)
-        written = _written(match["place"], parse(match["value"], place), plan) if match else None
+        written = _expand_shorthand(match["place"], parse(match["value"], place), plan) if match else None
         step = written or parse(text, place)
         if not isinstance(step, Mapping):
             raise StepError(f"{text}: invalid step; {_EXAMPLES}")
@@ -135,18 +135,18 @@ def _read(text: str, plan: Plan, at_s: float) -> Mapping:
             raise StepError(f'{text}: the step is applied immediately, so it cannot have a time; remove "at"')
         at = parse(f"{at_s:.3f}".rstrip("0").rstrip(".") + "s", place)
     except ScenarioError as error:
-        raise StepError("\n".join(map(_told, error.problems))) from error
+        raise StepError("\n".join(map(_format_problem, error.problems))) from error
     key = Scalar(value="at", text="at", where=step.where)
     return Mapping(entries=((key, at), *step.entries), where=step.where)
 
 
-def _written(place: str, value: Node, plan: Plan) -> Node:
+def _expand_shorthand(place: str, value: Node, plan: Plan) -> Node:
     """Convert the ``place=value`` shorthand to a step."""
     empty = Mapping(entries=(), where=value.where)
     if place in ACTIONS:
         return put(empty, (place,), value)
     switches = {name: None for switch in plan.switches for name in (switch.chassis, switch.name)}
-    device, setting = _parted(place, (*switches, *(host.name for host in plan.hosts)))
+    device, setting = _split_target(place, (*switches, *(host.name for host in plan.hosts)))
     name = Scalar(value=device, text=device, where=value.where)
     if device in switches:
         return put(put(empty, ("set", "switch"), name), ("set", *setting.split(".")), value)
@@ -155,7 +155,7 @@ def _written(place: str, value: Node, plan: Plan) -> Node:
     raise StepError(f"{place}: {device} is not a switch; {_EXAMPLES}")
 
 
-def _parted(place: str, devices: tuple[str, ...]) -> tuple[str, str]:
+def _split_target(place: str, devices: tuple[str, ...]) -> tuple[str, str]:
     """Split e.g. ``sw1.20.querier`` into device and setting. Names may contain dots or be abbreviated."""
     found = max((name for name in devices if place.startswith(f"{name}.")), key=len, default="")
     if found:
@@ -166,5 +166,5 @@ def _parted(place: str, devices: tuple[str, ...]) -> tuple[str, str]:
     return meant(device, devices, "device"), setting
 
 
-def _told(problem: Problem) -> str:
+def _format_problem(problem: Problem) -> str:
     return f"{problem.file}: {problem.message}"

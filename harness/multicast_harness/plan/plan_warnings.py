@@ -35,7 +35,7 @@ LONG_S = 120.0
 """A warning is issued if the file sets no speed and a lab would take at least this much real time."""
 _FAST, _FAST_WITH_BRIDGES = 100, 30
 """The highest speeds that typical timers allow. The kernel bridge sends at most one query per second."""
-_STAYS_HOME = (
+_TTL_ZERO = (
     'with "ttl: 0", datagrams to an IPv4 group never leave the sender; use "ttl: 1" to reach the subnet'
 )
 _ONLY_6 = "all groups in this scenario are IPv6 groups"
@@ -46,12 +46,12 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
     scenario = variant.scenario
     yield from _without_a_profile(scenario.network)
     yield from _renamed(scenario.network)
-    yield from _places(scenario.network, names)
-    yield from _queriers_at_rest(scenario, names, plan)
-    yield from _borrowed_addresses(scenario.network, names, plan)
+    yield from _surplus_switches(scenario.network, names)
+    yield from _inactive_queriers(scenario, names, plan)
+    yield from _duplicate_querier_addresses(scenario.network, names, plan)
     yield from _limits_without_effect(scenario.network, names, plan)
-    yield from _of_the_other_protocol(variant, names, plan)
-    yield from ((("traffic", one.name, "ttl"), _STAYS_HOME) for one in plan.streams if one.stays_home)
+    yield from _protocol_mismatches(variant, names, plan)
+    yield from ((("traffic", stream.name, "ttl"), _TTL_ZERO) for stream in plan.streams if stream.stays_home)
     yield from _expectations(variant)
     yield from _clusters(scenario)
     yield from _real_time(variant, plan)
@@ -92,11 +92,13 @@ def _renamed(network: Network) -> Iterator[PlanWarning]:
             yield ("network", "switches", name, "profile"), message
 
 
-def _places(network: Network, names: Names) -> Iterator[PlanWarning]:
+def _surplus_switches(network: Network, names: Names) -> Iterator[PlanWarning]:
     """Warn about entries that list more switches than they have hosts."""
-    hosts = [(("network", "nodes", name), name, one.on) for name, one in network.nodes.items()]
+    hosts = [(("network", "nodes", name), name, entry.on) for name, entry in network.nodes.items()]
     hosts += [
-        (("network", "routers", name), name, (one.on,)) for name, one in network.routers.items() if one.on
+        (("network", "routers", name), name, (router.on,))
+        for name, router in network.routers.items()
+        if router.on
     ]
     for loc, name, written in hosts:
         count = len(names.several.get(name, (name,)))
@@ -118,7 +120,7 @@ def _switches(text: str, names: Names) -> tuple[str, ...]:
     return names.expanded(name, names.switches) or names.expanded(name, names.domains)
 
 
-def _queriers_at_rest(scenario: Scenario, names: Names, plan: Plan) -> Iterator[PlanWarning]:
+def _inactive_queriers(scenario: Scenario, names: Names, plan: Plan) -> Iterator[PlanWarning]:
     """Warn about queriers that do not run because snooping is disabled on their switch."""
     later = {step.set.switch for step in scenario.timeline if step.set is not None and step.set.snooping}
     switches = {switch.name: switch for switch in plan.switches}
@@ -138,7 +140,7 @@ def _queriers_at_rest(scenario: Scenario, names: Names, plan: Plan) -> Iterator[
                         yield (*loc, "querier"), message
 
 
-def _borrowed_addresses(network: Network, names: Names, plan: Plan) -> Iterator[PlanWarning]:
+def _duplicate_querier_addresses(network: Network, names: Names, plan: Plan) -> Iterator[PlanWarning]:
     """Warn about switch queriers that use a host's address, because that host drops their queries."""
     hosts = {str(host.address): host.name for host in plan.hosts}
     entries = {
@@ -159,7 +161,7 @@ def _borrowed_addresses(network: Network, names: Names, plan: Plan) -> Iterator[
 def _limits_without_effect(network: Network, names: Names, plan: Plan) -> Iterator[PlanWarning]:
     """Warn about membership limits on nodes where no socket ever joins a second group."""
     shared = together(plan.streams)
-    joins = {(one.target, one.stream) for one in plan.actions if one.kind is ActionKind.JOIN}
+    joins = {(action.target, action.stream) for action in plan.actions if action.kind is ActionKind.JOIN}
     joins |= {(host, stream.number) for stream in plan.streams for host in stream.receivers}
     busy = {plan.host(host).node or host for host, number in joins if number in shared}
     for name, written in network.nodes.items():
@@ -175,7 +177,7 @@ def _limits_without_effect(network: Network, names: Names, plan: Plan) -> Iterat
 # --- IGMP and MLD -------------------------------------------------------------------------------------------
 
 
-def _of_the_other_protocol(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[PlanWarning]:
+def _protocol_mismatches(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[PlanWarning]:
     """Warn about IGMP settings that appear to be intended for IPv6 groups."""
     versions = {version_of(traffic) for traffic in variant.scenario.traffic.values()}
     if 6 not in versions:
@@ -188,13 +190,13 @@ def _of_the_other_protocol(variant: LoadedVariant, names: Names, plan: Plan) -> 
         for vlan in names.vlans.get(device, (None,)):
             planned = switches[domain_name(device, vlan)]
             for settings, loc in settings_of(written, vlan, ("network", "switches", name)):
-                yield from _of_igmp(variant, settings, loc, planned, only_6=only_6)
+                yield from _igmp_only_settings(variant, settings, loc, planned, only_6=only_6)
     if only_6:
         yield from _queriers(network)
         yield from _steps(variant, plan)
 
 
-def _of_igmp(
+def _igmp_only_settings(
     variant: LoadedVariant, settings: SwitchSettings, loc: Loc, switch: PlanSwitch, *, only_6: bool
 ) -> Iterator[PlanWarning]:
     """Warn about a switch's IGMP settings that were probably intended for MLD."""
@@ -212,10 +214,10 @@ def _of_igmp(
             why = _ONLY_6
         else:
             continue
-        yield (*loc, key), _under_mld(variant, settings, loc, key, why)
+        yield (*loc, key), _igmp_only_message(variant, settings, loc, key, why)
 
 
-def _under_mld(variant: LoadedVariant, settings: SwitchSettings, loc: Loc, key: str, why: str) -> str:
+def _igmp_only_message(variant: LoadedVariant, settings: SwitchSettings, loc: Loc, key: str, why: str) -> str:
     """Return the warning message for a switch setting. Compound values are abbreviated to "..."."""
     has_parts = isinstance(getattr(settings, key), QuerierTimes | tuple)
     value = "..." if has_parts else variant.text((*loc, key))
@@ -242,7 +244,7 @@ def _queriers(network: Network) -> Iterator[PlanWarning]:
 
 
 def _steps(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
-    own = {one.chassis for one in plan.switches if one.platform in ONE_SETTING}
+    own = {switch.chassis for switch in plan.switches if switch.platform in ONE_SETTING}
     for index, step in enumerate(variant.scenario.timeline):
         loc: Loc = ("timeline", index)
         for key in ("start_querier", "stop_querier"):
@@ -254,7 +256,7 @@ def _steps(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
             continue
         for key in step.set.model_fields_set - {"switch"}:
             place = (*loc, "set")
-            yield (*place, key), _under_mld(variant, step.set, place, key, _ONLY_6)
+            yield (*place, key), _igmp_only_message(variant, step.set, place, key, _ONLY_6)
 
 
 # --- expectations ------------------------------------------------------------------------------------------
@@ -269,20 +271,20 @@ def _expectations(variant: LoadedVariant) -> Iterator[PlanWarning]:
             else ""
         )
         yield ("scenario",), f"the scenario has no expectations, so a run can neither pass nor fail{example}"
-    for index, one in enumerate(expected):
+    for index, expectation in enumerate(expected):
         loc: Loc = ("expect", index)
-        match one:
+        match expectation:
             case Deliver(result=LossResult(loss=loss)):
-                yield from _every_share(loss, (*loc, "result"))
+                yield from _unfailing_bounds(loss, (*loc, "result"))
             case Load():
-                yield from _every_share(one, loc)
+                yield from _unfailing_bounds(expectation, loc)
             case Reports(loss=Loss() as loss):
-                yield from _every_share(loss, (*loc, "loss"))
+                yield from _unfailing_bounds(loss, (*loc, "loss"))
             case _:
                 pass
 
 
-def _every_share(bounds: Loss | Load, loc: Loc) -> Iterator[PlanWarning]:
+def _unfailing_bounds(bounds: Loss | Load, loc: Loc) -> Iterator[PlanWarning]:
     if not bounds.at_least and bounds.at_most in {None, 1.0}:
         yield loc, "this expectation can never fail, because its bounds allow any value from 0% to 100%"
 
@@ -299,8 +301,8 @@ def _real_time(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
         return
     if any(tool.made is Made.SYSTEM for tool in plan.tools):
         return
-    bridges = (one for one in plan.switches if one.data_plane is DataPlane.LINUX_BRIDGE)
-    queries = any(one.behaviour[Dialect.IGMP].querier for one in bridges)
+    bridges = (switch for switch in plan.switches if switch.data_plane is DataPlane.LINUX_BRIDGE)
+    queries = any(bridge.behaviour[Dialect.IGMP].querier for bridge in bridges)
     speed = _FAST_WITH_BRIDGES if queries else _FAST
     minutes = plan.duration_s / 60
     takes = f"{minutes:.0f} minute{'s' * (round(minutes) != 1)}"
@@ -308,16 +310,16 @@ def _real_time(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
         f'no speed is set, so a lab run takes {takes} of real time; with "speed: {speed}" it takes '
         f"{seconds(round(plan.duration_s / speed, 1))}"
     )
-    yield _longest(variant), message
+    yield _duration_location(variant), message
 
 
-def _longest(variant: LoadedVariant) -> Loc:
+def _duration_location(variant: LoadedVariant) -> Loc:
     """Return the location that determines the scenario's duration, or else the location of its title."""
     if variant.scenario.duration is not None:
         return ("duration",)
     ends = [
-        (one.until.offset_s, index)
-        for index, one in enumerate(variant.scenario.expect)
-        if isinstance(one, Window) and one.until is not None
+        (expectation.until.offset_s, index)
+        for index, expectation in enumerate(variant.scenario.expect)
+        if isinstance(expectation, Window) and expectation.until is not None
     ]
     return ("expect", max(ends)[1], "until") if ends else ("scenario",)

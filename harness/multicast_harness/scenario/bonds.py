@@ -37,11 +37,11 @@ class LacpRate(StrEnum):
     FAST = "fast"
 
 
-_ONE_HEARS = (BondMode.ACTIVE_BACKUP, BondMode.BALANCE_TLB, BondMode.BALANCE_ALB)
+_ACTIVE_STANDBY_MODES = (BondMode.ACTIVE_BACKUP, BondMode.BALANCE_TLB, BondMode.BALANCE_ALB)
 """The modes in which only one link at a time receives multicast and sends membership reports."""
-_OF_ONE_MODE = {
-    "primary": _ONE_HEARS,
-    "resend_igmp": _ONE_HEARS,
+_MODES_BY_OPTION = {
+    "primary": _ACTIVE_STANDBY_MODES,
+    "resend_igmp": _ACTIVE_STANDBY_MODES,
     "lacp_rate": (BondMode.LACP,),
     "xmit_hash_policy": (BondMode.LACP, BondMode.BALANCE_XOR),
 }
@@ -98,14 +98,14 @@ class Bond(Strict):
     @property
     def is_one_port(self) -> bool:
         """Whether the switch treats all member links as one port."""
-        return self.mode not in _ONE_HEARS
+        return self.mode not in _ACTIVE_STANDBY_MODES
 
     @property
     def first(self) -> str:
         """The member link that is initially active."""
-        return self.interfaces[0] if self.primary is None else self.interfaces[self._place(self.primary)]
+        return self.interfaces[0] if self.primary is None else self.interfaces[self._link_index(self.primary)]
 
-    def _place(self, primary: str) -> int:
+    def _link_index(self, primary: str) -> int:
         """Return the index of the link identified by its name or its far end, or -1 if no single link is."""
         named = [
             number
@@ -115,8 +115,8 @@ class Bond(Strict):
         return named[0] if len(named) == 1 else -1
 
     @model_validator(mode="after")
-    def _says_what_its_mode_has(self) -> Self:
-        for key, modes in _OF_ONE_MODE.items():
+    def _check_mode_options(self) -> Self:
+        for key, modes in _MODES_BY_OPTION.items():
             if key in self.model_fields_set and self.mode not in modes:
                 raise ValueError(
                     f"{key} does not apply to bond mode {self.mode}; it is only valid for {', '.join(modes)}"
@@ -131,8 +131,8 @@ class Bond(Strict):
         return self
 
     @model_validator(mode="after")
-    def _knows_its_primary(self) -> Self:
-        if self.primary is not None and self._place(self.primary) < 0:
+    def _check_primary(self) -> Self:
+        if self.primary is not None and self._link_index(self.primary) < 0:
             raise ValueError(
                 "primary does not identify exactly one member link of the bond; use one of: "
                 f"{', '.join(self.interfaces)}"

@@ -20,9 +20,9 @@ from multicast_harness.scenario.switches import Switch
 from multicast_harness.scenario.timeline import Step
 from multicast_harness.scenario.values import split_vlan
 
-_ROUNDS = 12
+_MAX_ROUNDS = 12
 """The maximum number of repair rounds. Removing a value can leave a required key missing."""
-_STAND_INS = {
+_PLACEHOLDERS = {
     "scenario": "missing",
     "source": "missing",
     "group": "239.255.255.250",
@@ -42,7 +42,7 @@ _DEVICES = {
     "nodes": frozenset(Nodes.model_fields),
 }
 """Maps each network section to the valid keys of its devices."""
-_A_VLAN = 2
+_VLAN_PATH_LENGTH = 2
 """The length of the path ``vlans, 20``, which is a whole VLAN rather than one of its settings."""
 _ORDER = ("network", "traffic", "timeline", "expect")
 """The sections in dependency order. Each may refer to the preceding ones."""
@@ -128,7 +128,7 @@ def salvage(tree: Mapping, doubts: Doubts) -> Remains | None:
     ``doubts`` holds the existing doubts, which are carried over to the result.
     """
     rest: Mapping = tree
-    for _ in range(_ROUNDS):
+    for _ in range(_MAX_ROUNDS):
         try:
             return Remains(scenario=Scenario.model_validate(to_data(rest)), tree=rest, doubts=doubts)
         except ValidationError as error:
@@ -145,14 +145,14 @@ def salvage(tree: Mapping, doubts: Doubts) -> Remains | None:
 def _repair(tree: Mapping, loc: Path, kind: str) -> _Repair:
     path = path_of(tree, loc)
     if kind == "missing":
-        while path and not isinstance(_at(tree, path), Mapping):
+        while path and not isinstance(_node_at(tree, path), Mapping):
             path = path[:-1]  # a union tag that happens to match a key
         key = str(loc[-1])
-        return _Repair(path=path, put=(key, _STAND_INS[key]) if key in _STAND_INS else None)
+        return _Repair(path=path, put=(key, _PLACEHOLDERS[key]) if key in _PLACEHOLDERS else None)
     if kind == "value_error" and len(loc) == 3 and loc[0] == "expect" and loc[2] in _COMPLETIONS:
         key, text = _COMPLETIONS[str(loc[2])]
         whole = path[:2]
-        item = _at(tree, whole)
+        item = _node_at(tree, whole)
         if isinstance(item, Mapping) and item.get(key) is None:
             return _Repair(path=whole, put=(key, text))
         return _Repair(path=whole)
@@ -161,7 +161,9 @@ def _repair(tree: Mapping, loc: Path, kind: str) -> _Repair:
 
 def _repaired(tree: Mapping, repair: _Repair) -> Mapping:
     try:
-        rest = without(tree, repair.path) if repair.put is None else _with(tree, repair.path, repair.put)
+        rest = (
+            without(tree, repair.path) if repair.put is None else _with_entry(tree, repair.path, repair.put)
+        )
     except (KeyError, IndexError):  # already removed with an enclosing part
         return tree
     if not isinstance(rest, Mapping):
@@ -169,17 +171,18 @@ def _repaired(tree: Mapping, repair: _Repair) -> Mapping:
     return rest
 
 
-def _with(node: Node, path: Path, put: tuple[str, str]) -> Node:
+def _with_entry(node: Node, path: Path, put: tuple[str, str]) -> Node:
     """Return the tree with an entry added to the mapping at ``path``. Raises KeyError if there is none."""
     if path and isinstance(node, Mapping):
         entries = tuple(
-            (key, _with(value, path[1:], put) if key.text == path[0] else value)
+            (key, _with_entry(value, path[1:], put) if key.text == path[0] else value)
             for key, value in node.entries
         )
         return Mapping(entries=entries, where=node.where)
     if path and not isinstance(node, Scalar) and isinstance(path[0], int) and not isinstance(node, Mapping):
         items = (
-            _with(item, path[1:], put) if index == path[0] else item for index, item in enumerate(node.items)
+            _with_entry(item, path[1:], put) if index == path[0] else item
+            for index, item in enumerate(node.items)
         )
         return type(node)(items=tuple(items), where=node.where)
     if path or not isinstance(node, Mapping):
@@ -209,40 +212,40 @@ def doubts_without(tree: Mapping, path: Path) -> Doubts:
             touched = "network" if section == "topology" else section
             doubts = Doubts(lost=frozenset({_KINDS[section]}), touched=frozenset({touched}))
         case ("network", *below):
-            doubts = _in_network(tree, tuple(below))
+            doubts = _network_gaps(tree, tuple(below))
         case ("traffic", str(name), *below):
             names = frozenset() if below else frozenset({name})
             doubts = Doubts(names=names, touched=frozenset({"traffic"}))
         case ("timeline", int(index), *below):
-            doubts = _in_step(_at(tree, ("timeline", index)), tuple(below))
+            doubts = _step_gaps(_node_at(tree, ("timeline", index)), tuple(below))
         case ("expect", int(index), *_):
-            item = _at(tree, ("expect", index))
+            item = _node_at(tree, ("expect", index))
             places = frozenset() if item is None else frozenset({(item.where.line, item.where.column)})
             doubts = Doubts(touched=frozenset({"expect"}), altered=places)
         case ("expect" | "duration",):
             doubts = Doubts(touched=frozenset({"expect"}))
         case (str(name),) if name not in Scenario.model_fields:
-            doubts = _of_unknown(tree, name)
+            doubts = _unknown_key_gaps(tree, name)
     return doubts
 
 
-def _in_network(tree: Mapping, below: Path) -> Doubts:
+def _network_gaps(tree: Mapping, below: Path) -> Doubts:
     touched = frozenset({"network"})
     match below:
         case (str(section),) if section in _DEVICES:
             return Doubts(lost=frozenset({"device"}), touched=touched)
         case (str(section),):
-            return Doubts(names=frozenset(_names(_at(tree, ("network", section)))), touched=touched)
+            return Doubts(names=frozenset(_names(_node_at(tree, ("network", section)))), touched=touched)
         case (str(section), str(name), *inside) if section in _DEVICES:
             # An unknown key may be a misspelled count, and a switch without its VLANs defines fewer names.
-            vlans = inside[:1] == ["vlans"] and len(inside) <= _A_VLAN
+            vlans = inside[:1] == ["vlans"] and len(inside) <= _VLAN_PATH_LENGTH
             whole = not inside or inside == ["count"] or vlans or inside[0] not in _DEVICES[section]
             return Doubts(names=frozenset({name} if whole else ()), touched=touched)
         case _:
             return Doubts(touched=touched)
 
 
-def _in_step(step: Node | None, below: Path) -> Doubts:
+def _step_gaps(step: Node | None, below: Path) -> Doubts:
     """Return the validation gaps for an invalid step. If its name is invalid, any name may be missing."""
     touched = frozenset({"timeline"})
     name = step.get("name") if isinstance(step, Mapping) else None
@@ -259,7 +262,7 @@ def _in_step(step: Node | None, below: Path) -> Doubts:
             return Doubts(touched=touched)
 
 
-def _of_unknown(tree: Mapping, name: str) -> Doubts:
+def _unknown_key_gaps(tree: Mapping, name: str) -> Doubts:
     """Return the validation gaps for an unknown top-level key, which may be a misspelt section name."""
     node = tree.get(name)
     absent = {section for section in _KINDS if tree.get(section) is None}
@@ -291,7 +294,7 @@ def _names(node: Node | None) -> Iterator[str]:
                 yield from _names(item)
 
 
-def _at(tree: Node, path: Path) -> Node | None:
+def _node_at(tree: Node, path: Path) -> Node | None:
     node: Node | None = tree
     for part in path:
         match node:

@@ -50,7 +50,7 @@ class Loss(Strict):
     at_least: Share | None = Field(None, description="The minimum loss for each sender-receiver pair.")
 
     @model_validator(mode="after")
-    def _bounded(self) -> Self:
+    def _check_bounds(self) -> Self:
         check_bounds(self.at_least, self.at_most)
         return self
 
@@ -137,7 +137,7 @@ class Window(Strict):
         return None if self.after is None else ("after", self.after)
 
     @model_validator(mode="after")
-    def _opens_once(self) -> Self:
+    def _check_single_start(self) -> Self:
         if self.from_ is not None and self.after is not None:
             raise ValueError('"after" is an alias of "from"; use only one of them')
         return self
@@ -196,7 +196,7 @@ class Heals(Window):
     )
 
     @model_validator(mode="after")
-    def _begins(self) -> Self:
+    def _require_start(self) -> Self:
         if self.opens is None:
             raise ValueError('missing key "after", which sets the time from which recovery is measured')
         return self
@@ -224,7 +224,7 @@ class Silence(Window):
     )
 
     @model_validator(mode="after")
-    def _bounded(self) -> Self:
+    def _check_bounds(self) -> Self:
         if self.at_least is None and self.at_most is None:
             raise ValueError('no bound is given; add "at_most: 2s", "at_least: 10s" or both')
         if self.at_least is not None and self.at_most is not None and self.at_least > self.at_most:
@@ -241,7 +241,7 @@ class Load(Window):
     at_least: Share | None = Field(None, description="The minimum percentage.")
 
     @model_validator(mode="after")
-    def _bounded(self) -> Self:
+    def _check_bounds(self) -> Self:
         check_bounds(self.at_least, self.at_most)
         return self
 
@@ -274,9 +274,9 @@ class SwitchState(Strict):
     why: str | None = Field(None, description="An explanation to show in the report.")
 
     @model_validator(mode="after")
-    def _judges_something(self) -> Self:
+    def _require_a_check(self) -> Self:
         judged = (self.groups, self.router_ports, self.querier, self.mld_router_ports, self.mld_querier)
-        if all(one is None for one in judged):
+        if all(value is None for value in judged):
             raise ValueError("this expectation checks nothing; add groups, router_ports or querier")
         return self
 
@@ -303,7 +303,7 @@ class RouterState(Strict):
     why: str | None = Field(None, description="An explanation to show in the report.")
 
     @model_validator(mode="after")
-    def _judges_something(self) -> Self:
+    def _require_a_check(self) -> Self:
         if self.querier is None and self.mld_querier is None:
             raise ValueError("this expectation checks nothing; add querier or mld_querier")
         return self
@@ -327,12 +327,12 @@ class Bounds(Strict):
 
     @model_validator(mode="before")
     @classmethod
-    def _both(cls, value: Any) -> Any:
+    def _expand_number(cls, value: Any) -> Any:
         is_number = isinstance(value, int) and not isinstance(value, bool)
         return {"at_least": value, "at_most": value} if is_number else value
 
     @model_validator(mode="after")
-    def _bounded(self) -> Self:
+    def _check_bounds(self) -> Self:
         if self.at_least is None and self.at_most is None:
             raise ValueError('no bound is given; use a number, or add "at_most: 3", "at_least: 1" or both')
         if self.at_least is not None and self.at_most is not None and self.at_least > self.at_most:
@@ -381,7 +381,7 @@ class Queries(Window):
         return Dialect.IGMP if self.group is None else Dialect.of(self.group)
 
     @model_validator(mode="after")
-    def _speaks_one_protocol(self) -> Self:
+    def _check_protocol(self) -> Self:
         dialect = self.dialect
         if self.group is not None and not dialect.speaks(self.group):
             raise ValueError(
@@ -435,9 +435,9 @@ class Reports(Strict):
     why: str | None = Field(None, description="An explanation to show in the report.")
 
     @model_validator(mode="after")
-    def _judges_something(self) -> Self:
+    def _require_a_check(self) -> Self:
         judged = (self.loss, self.duplicates, self.first, self.last, self.distance, self.size, self.exit)
-        if all(one is None for one in judged):
+        if all(value is None for value in judged):
             raise ValueError(
                 "this expectation checks nothing; add loss, first, last, distance, size, duplicates or exit"
             )
@@ -470,7 +470,7 @@ class ClusterState(Strict):
     why: str | None = Field(None, description="An explanation to show in the report.")
 
     @model_validator(mode="after")
-    def _judges_something(self) -> Self:
+    def _require_a_check(self) -> Self:
         if self.ring is None and self.quorate is None and self.new_rings is None:
             raise ValueError("this expectation checks nothing; add ring, quorate or new_rings")
         if (self.since is None) is not (self.new_rings is None):

@@ -23,7 +23,7 @@ def parse_groups(value: Any) -> tuple[Address, ...]:
     parts = value if isinstance(value, list | tuple) else str(value).split(",")
     found: list[Address] = []
     for part in parts:
-        first, last = _ends(part)
+        first, last = _parse_range(part)
         count = int(last) - int(first) + 1
         if len(found) + count > MOST_GROUPS:
             msg = (
@@ -44,7 +44,7 @@ def parse_groups(value: Any) -> tuple[Address, ...]:
     return tuple(found)
 
 
-def _ends(part: Any) -> tuple[Address, Address]:
+def _parse_range(part: Any) -> tuple[Address, Address]:
     """Return the first and last group of a range. For a single group, they are the same."""
     first, dash, last = str(part).translate(_DASHES).partition("-")
     begins = parse_group(first.strip())
@@ -58,10 +58,10 @@ def _ends(part: Any) -> tuple[Address, Address]:
     return begins, ends
 
 
-_ONE = {"type": "string", "examples": ["239.1.1.1-239.1.1.33", "239.1.1.1"]}
+_ITEM_SCHEMA = {"type": "string", "examples": ["239.1.1.1-239.1.1.33", "239.1.1.1"]}
 Groups = Annotated[
     tuple[Address, ...],
     BeforeValidator(parse_groups),
-    WithJsonSchema({"anyOf": [_ONE, {"type": "array", "minItems": 1, "items": _ONE}]}),
+    WithJsonSchema({"anyOf": [_ITEM_SCHEMA, {"type": "array", "minItems": 1, "items": _ITEM_SCHEMA}]}),
 ]
 """One or more groups of the same IP version."""

@@ -29,7 +29,7 @@ from multicast_harness.scenario.fields import (
 from multicast_harness.scenario.strict import Strict
 from multicast_harness.scenario.values import parse_words
 
-_IGNORED = [one.value for one in IgnoredQuery]
+_IGNORED = [kind.value for kind in IgnoredQuery]
 IgnoredQueries = Annotated[
     tuple[IgnoredQuery, ...],
     BeforeValidator(parse_words),
@@ -75,7 +75,7 @@ class EmulatedHost(Strict):
     )
 
     @model_validator(mode="after")
-    def _has_no_idle_key(self) -> Self:
+    def _reject_ineffective_keys(self) -> Self:
         """Reject keys that another key makes ineffective, because the user expects them to have an effect."""
         silent = {"version", "mld_version", "answers_queries", "leaves", "reports_to", "router_alert", "ttl"}
         answers = {"extra_delay", "ignores_queries"}
@@ -105,7 +105,7 @@ class ForgedPacket(Strict):
             yield self.source
 
     @model_validator(mode="after")
-    def _is_of_one_family(self) -> Self:
+    def _check_address_family(self) -> Self:
         named = tuple(self.addresses())
         for address in named[1:]:
             if address.version != named[0].version:
@@ -157,7 +157,7 @@ class ForgedFrame(ForgedPacket):
             yield self.destination
 
     @model_validator(mode="after")
-    def _version_is_there(self) -> Self:
+    def _check_version_exists(self) -> Self:
         if self.spoken_version > self.dialect.records_version:
             message = f"{self.dialect.name} version {self.version} does not exist"
             raise ValueError(message)
@@ -196,7 +196,7 @@ class ForgedQuery(ForgedFrame):
         yield from super().addresses()
 
     @model_validator(mode="after")
-    def _version_has_it(self) -> Self:
+    def _check_version_support(self) -> Self:
         for address in self.addresses():
             if not self.dialect.speaks(address):
                 other = f"{self.dialect.name} requires IPv{10 - address.version}"
@@ -225,7 +225,7 @@ class ForgedReport(ForgedFrame):
         yield from super().addresses()
 
     @model_validator(mode="after")
-    def _version_has_it(self) -> Self:
+    def _check_version_support(self) -> Self:
         if self.sources and not self.has_records:
             message = f"a report with sources requires version {self.dialect.records_version}"
             raise ValueError(message)
@@ -243,7 +243,7 @@ class ForgedLeave(ForgedFrame):
         yield from super().addresses()
 
     @model_validator(mode="after")
-    def _version_has_it(self) -> Self:
+    def _check_version_support(self) -> Self:
         if self.spoken_version < self.dialect.leaves_version:
             raise ValueError("IGMPv1 has no leave message")
         return self
@@ -284,7 +284,7 @@ class Forge(Strict):
         return packet
 
     @model_validator(mode="after")
-    def _is_whole(self) -> Self:
+    def _check_packet_and_repetition(self) -> Self:
         found = [key for key in MESSAGES if getattr(self, key) is not None]
         if len(found) != 1:
             problem = (

@@ -28,7 +28,7 @@ def known_keys(loc: Sequence[str | int]) -> tuple[str, ...]:
 
 def holds_names(loc: Sequence[str | int]) -> bool:
     """Return whether the keys at a location are user-defined, such as device, stream or VLAN names."""
-    return any(get_origin(one) is dict for one in _annotations(Scenario, tuple(loc)))
+    return any(get_origin(annotation) is dict for annotation in _annotations(Scenario, tuple(loc)))
 
 
 def _annotations(annotation: Any, loc: tuple[str | int, ...]) -> Iterator[Any]:

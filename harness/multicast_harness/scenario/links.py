@@ -65,7 +65,7 @@ class Impairment(Frames):
     )
 
     @model_validator(mode="after")
-    def _does_something(self) -> Self:
+    def _check_effects(self) -> Self:
         if not any((self.loss, self.delay, self.jitter, self.duplicate, self.rate)):
             raise ValueError("this impairment has no effect; add loss, delay, jitter, duplicate or rate")
         if self.jitter is not None and (self.delay is None or self.jitter > self.delay):
@@ -83,13 +83,13 @@ class CableImpairment(Impairment):
     )
 
 
-def _one_or_several(value: Any) -> str:
+def _impairments_kind(value: Any) -> str:
     return "one" if isinstance(value, dict | CableImpairment) else "several"
 
 
 CableImpairments = Annotated[
     Annotated[CableImpairment, Tag("one")] | Annotated[tuple[CableImpairment, ...], Tag("several")],
-    Discriminator(_one_or_several),
+    Discriminator(_impairments_kind),
 ]
 
 
@@ -112,7 +112,7 @@ class CableDirection(Strict):
 
     @model_validator(mode="before")
     @classmethod
-    def _has_keys(cls, value: Any) -> Any:
+    def _require_mapping(cls, value: Any) -> Any:
         if isinstance(value, str | list):
             raise ValueError(
                 'expected a mapping: use "{between: [n1, sw1]}" for both directions, or "{from: n1, to: '
@@ -121,7 +121,7 @@ class CableDirection(Strict):
         return value
 
     @model_validator(mode="after")
-    def _one_way_or_both(self) -> Self:
+    def _check_direction(self) -> Self:
         ends = (self.from_, self.to)
         if (self.between is None) == (ends == (None, None)) or (self.between is None and None in ends):
             raise ValueError(

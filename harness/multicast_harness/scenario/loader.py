@@ -131,7 +131,9 @@ def examine(path: Path) -> tuple[LoadedFile, tuple[Problem, ...]]:
     if problems:  # a variant can mask an error in its base, but cannot restore what the error removed
         hidden = doubts_of(_without(tree, frozenset({"variants"})))
         if hidden != Doubts():
-            variants = [replace(one, doubts=(one.doubts or Doubts()) | hidden) for one in variants]
+            variants = [
+                replace(variant, doubts=(variant.doubts or Doubts()) | hidden) for variant in variants
+            ]
     else:
         variants = _with_warnings(tree, variants)
     loaded = LoadedFile(file=path, title=variants[0].scenario.scenario, variants=tuple(variants))
@@ -139,12 +141,14 @@ def examine(path: Path) -> tuple[LoadedFile, tuple[Problem, ...]]:
 
 
 def _with_warnings(tree: Mapping, variants: list[LoadedVariant]) -> list[LoadedVariant]:
-    found = dict(indistinct([(one.name, one.scenario) for one in variants]))
+    found = dict(indistinct([(variant.name, variant.scenario) for variant in variants]))
     return [
-        replace(one, warnings=(find(tree, ("variants", one.name), key=True).problem(found[one.name]),))
-        if one.name in found
-        else one
-        for one in variants
+        replace(
+            variant, warnings=(find(tree, ("variants", variant.name), key=True).problem(found[variant.name]),)
+        )
+        if variant.name in found
+        else variant
+        for variant in variants
     ]
 
 
@@ -191,37 +195,37 @@ def _merged(tree: Mapping, problems: list[Problem]) -> list[tuple[str, Mapping, 
         problems.append(
             variants.where.problem('"variants" must be a mapping from each variant\'s name to its changes')
         )
-        return [(BASE, base, _anything(base))]
+        return [(BASE, base, _all_section_gaps(base))]
     if not variants.entries:
         return [(BASE, base, None)]
     merged: list[tuple[str, Mapping, Doubts | None]] = []
     for key, change in variants.entries:
-        problems.extend(_misnamed(key))
-        sound, wrong = _sound(change, problems)
-        result = _over(base, sound)
-        doubts = None if wrong is None else _doubts_of_change(base, change, wrong)
+        problems.extend(_name_errors(key))
+        sound, wrong = _validate_change(change, problems)
+        result = _merge_over(base, sound)
+        doubts = None if wrong is None else _variant_gaps(base, change, wrong)
         merged.append((key.text, result, doubts))
     return merged
 
 
-def _over(base: Mapping, change: Node) -> Mapping:
-    result = merge(base, _normal(change), append=APPENDED)
+def _merge_over(base: Mapping, change: Node) -> Mapping:
+    result = merge(base, _normalise(change), append=APPENDED)
     if not isinstance(result, Mapping):
         raise AssertionError("expected the result of merging two mappings to be a mapping")
     return result
 
 
-def _doubts_of_change(base: Mapping, change: Node, wrong: tuple[str, ...]) -> Doubts:
+def _variant_gaps(base: Mapping, change: Node, wrong: tuple[str, ...]) -> Doubts:
     """Return the parts of a variant that cannot be validated once its invalid keys are removed."""
     if not isinstance(change, Mapping):
-        return _anything(base)
+        return _all_section_gaps(base)
     doubts = Doubts()
     for name in wrong:
-        doubts |= doubts_without(_over(base, change), (name,))
+        doubts |= doubts_without(_merge_over(base, change), (name,))
     return doubts
 
 
-def _anything(tree: Mapping) -> Doubts:
+def _all_section_gaps(tree: Mapping) -> Doubts:
     """Return the validation gaps for a variant that could have added to any section."""
     doubts = Doubts()
     for section in ("network", "traffic", "timeline"):
@@ -229,7 +233,7 @@ def _anything(tree: Mapping) -> Doubts:
     return doubts
 
 
-def _misnamed(key: Scalar) -> tuple[Problem, ...]:
+def _name_errors(key: Scalar) -> tuple[Problem, ...]:
     bare = key.text.replace("-", "").replace("_", "")
     if key.text.isascii() and key.text[:1].isalpha() and bare.isalnum():
         return ()
@@ -240,7 +244,7 @@ def _misnamed(key: Scalar) -> tuple[Problem, ...]:
     )
 
 
-def _sound(change: Node, problems: list[Problem]) -> tuple[Node, tuple[str, ...] | None]:
+def _validate_change(change: Node, problems: list[Problem]) -> tuple[Node, tuple[str, ...] | None]:
     """Validate an unmerged variant, and return it without its invalid keys, together with those keys.
 
     A key is invalid if it is unknown or its value has the wrong type. The second item is None if the variant
@@ -264,7 +268,7 @@ def _sound(change: Node, problems: list[Problem]) -> tuple[Node, tuple[str, ...]
     return change, None
 
 
-def _as_it_is(tree: Mapping) -> Mapping:
+def _identity(tree: Mapping) -> Mapping:
     return tree
 
 
@@ -274,7 +278,7 @@ def _variant(
     merged: Mapping,
     doubts: Doubts | None,
     problems: list[Problem],
-    change: Change = _as_it_is,
+    change: Change = _identity,
 ) -> LoadedVariant | None:
     """Load a variant, or its valid parts, and append structural errors to ``problems``.
 
@@ -304,12 +308,12 @@ def _variant(
         scenario=scenario,
         tree=tree,
         written=merged,
-        profiles=_own_profiles(path, scenario, tree, problems),
+        profiles=_custom_profiles(path, scenario, tree, problems),
         doubts=doubts,
     )
 
 
-def _own_profiles(
+def _custom_profiles(
     path: Path, scenario: Scenario, tree: Mapping, problems: list[Problem]
 ) -> dict[str, Profile]:
     """Read the custom profiles, whose paths are relative to the scenario. Errors go to ``problems``."""
@@ -351,15 +355,15 @@ def _with_network(tree: Mapping, base: Node) -> Mapping:
     return Mapping(entries=(*rest, (key, joined)), where=tree.where)
 
 
-def _normal(node: Node) -> Node:
+def _normalise(node: Node) -> Node:
     """Convert the topology and VLANs of a scenario or variant to their long forms."""
     if not isinstance(node, Mapping):
         return node
-    entries = tuple((key, _long(key.text, value)) for key, value in node.entries)
+    entries = tuple((key, _long_form(key.text, value)) for key, value in node.entries)
     return Mapping(entries=entries, where=node.where)
 
 
-def _long(key: str, value: Node) -> Node:
+def _long_form(key: str, value: Node) -> Node:
     match key:
         case "topology" if not _is_null(value):
             return topology.use_as_mapping(value)
@@ -375,7 +379,7 @@ def _is_null(node: Node) -> bool:
 
 def _without(tree: Mapping, names: frozenset[str]) -> Mapping:
     """Return the tree without the given top-level keys, and with its topology in the long form."""
-    normal = _normal(tree)
+    normal = _normalise(tree)
     if not isinstance(normal, Mapping):
         raise AssertionError("expected the transformed tree to be a mapping")
     entries = tuple((key, value) for key, value in normal.entries if key.text not in names)

@@ -86,7 +86,7 @@ _STARTS = (
     "The power-on time of a device that starts late. Until then, it does not join groups, send or query."
 )
 _IMPAIR = "One impairment, or a list of impairments, that applies to the link from the start."
-_CURES = {
+_EMULATED_HOST_HINTS = {
     "igmp_version": 'set "version" under "host" instead',
     "mld_version": 'set "mld_version" under "host" instead',
     "querier": "move the querier to another node",
@@ -95,7 +95,7 @@ _CURES = {
 }
 
 
-_OF_A_CABLE = {
+_IMPAIRMENT_HINTS = {
     key: f'use "impair: {{{key}: ...}}" instead' for key in ("loss", "delay", "jitter", "duplicate", "rate")
 }
 
@@ -130,7 +130,7 @@ class Plugged(Strict):
     impair: CableImpairments = Field((), description=_IMPAIR)
 
     @model_validator(mode="after")
-    def _a_bond_has_several_cables(self) -> Self:
+    def _reject_bond_port_down(self) -> Self:
         if self.bond is not None and self.port == "down":
             raise ValueError(
                 '"port: down" cannot be used with a bond; take individual member links down with a '
@@ -139,7 +139,7 @@ class Plugged(Strict):
         return self
 
 
-def _plugged_in(on: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
+def _validate_attachment(on: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
     """Validate an interface's ``on``, which is required unless the interface has a bond."""
     bond = info.data.get("bond", ...)
     if on and isinstance(bond, Bond):
@@ -154,9 +154,9 @@ def _plugged_in(on: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
 class Nic(Plugged):
     """One of a node's interfaces."""
 
-    elsewhere: ClassVar[Mapping[str, str]] = _OF_A_CABLE
+    elsewhere: ClassVar[Mapping[str, str]] = _IMPAIRMENT_HINTS
 
-    on: Annotated[Names, AfterValidator(_plugged_in)] = Field(
+    on: Annotated[Names, AfterValidator(_validate_attachment)] = Field(
         (), validate_default=True, description="The switch (sw1) or switch port (sw1:p7) to connect to."
     )
 
@@ -164,7 +164,7 @@ class Nic(Plugged):
 class RouterNic(Plugged):
     """One of a router's interfaces."""
 
-    elsewhere: ClassVar[Mapping[str, str]] = _OF_A_CABLE
+    elsewhere: ClassVar[Mapping[str, str]] = _IMPAIRMENT_HINTS
 
     on: RouterPlace = Field(description="The switch (sw1) or switch port (sw1:p7) to connect to.")
     querier: QuerierSetting | None = Field(
@@ -192,7 +192,7 @@ class Nodes(Plugged):
         "snooping": "this setting belongs on a switch, not on a node",
         "vlans": 'a node\'s port belongs to a single VLAN, so use "vlan: 10"',
         "profile": "this setting belongs on a switch, not on a node",
-    } | _OF_A_CABLE
+    } | _IMPAIRMENT_HINTS
 
     count: Count | None = Field(
         None,
@@ -269,12 +269,12 @@ class Nodes(Plugged):
 
     @field_validator("on")
     @classmethod
-    def _is_somewhere(cls, on: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
+    def _require_attachment(cls, on: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
         """Require ``on`` unless the node has ``nics``."""
-        return _plugged_in(on, info) if info.data.get("nics", ...) is None else on
+        return _validate_attachment(on, info) if info.data.get("nics", ...) is None else on
 
     @model_validator(mode="after")
-    def _has_one_interface_or_several(self) -> Self:
+    def _check_interfaces(self) -> Self:
         if self.nics is None:
             for key in ("default_route", "rp_filter"):
                 if getattr(self, key) is not None:
@@ -291,9 +291,9 @@ class Nodes(Plugged):
         return self
 
     @model_validator(mode="after")
-    def _one_speaks_igmp(self) -> Self:
+    def _reject_kernel_settings(self) -> Self:
         """Reject kernel settings on a node whose emulated host replaces the kernel."""
-        for key, hint in _CURES.items():
+        for key, hint in _EMULATED_HOST_HINTS.items():
             if self.host is not None and getattr(self, key) is not None:
                 message = (
                     f'"{key}" cannot be combined with "host", which replaces the kernel\'s IGMP and MLD; '
@@ -313,7 +313,7 @@ class Router(Strict):
         "count": "define each router in a separate entry",
         "mld": 'for a router, use "mld_querier"',
         "vlans": 'a router\'s port belongs to a single VLAN, so use "vlan: 10"',
-    } | _OF_A_CABLE
+    } | _IMPAIRMENT_HINTS
 
     nics: dict[NicName, RouterNic] | None = Field(
         None,
@@ -351,14 +351,14 @@ class Router(Strict):
 
     @field_validator("on", mode="before")
     @classmethod
-    def _is_somewhere(cls, on: Any, info: ValidationInfo) -> Any:
+    def _require_attachment(cls, on: Any, info: ValidationInfo) -> Any:
         """Require ``on`` unless the router has ``nics``."""
         if on == "" and info.data.get("nics", ...) is None:
             raise PydanticCustomError("missing", "Field required")
         return on
 
     @model_validator(mode="after")
-    def _routes_between_interfaces(self) -> Self:
+    def _check_routes(self) -> Self:
         if self.nics is None:
             if self.routes:
                 raise ValueError(
@@ -378,7 +378,7 @@ class Router(Strict):
 class Link(Strict):
     """A link between two switches: a trunk if both have VLANs, or an access link in one VLAN (``vlan``)."""
 
-    elsewhere: ClassVar[Mapping[str, str]] = _OF_A_CABLE
+    elsewhere: ClassVar[Mapping[str, str]] = _IMPAIRMENT_HINTS
 
     between: Pair = Field(
         description="The two ends of the link: switches, switch ports (sw1:p7) or VLANs (sw1.20)."
@@ -405,7 +405,7 @@ class Link(Strict):
     impair: CableImpairments = Field((), description=_IMPAIR)
 
     @model_validator(mode="after")
-    def _access_or_trunk(self) -> Self:
+    def _check_vlan_mode(self) -> Self:
         if self.vlan is not None and self.vlans is not None:
             raise ValueError(
                 'a link cannot have both "vlan" and "vlans"; use "vlan" for an access link or "vlans" for a '
@@ -484,7 +484,7 @@ class Network(Strict):
     )
 
     @model_validator(mode="after")
-    def _has_room_for_vxlans(self) -> Self:
+    def _check_vxlans(self) -> Self:
         if self.vxlans and isinstance(self.links, Layout):
             raise ValueError(
                 'a link layout cannot be combined with "vxlans", because it would also connect the '

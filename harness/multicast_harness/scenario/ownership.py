@@ -21,7 +21,7 @@ from multicast_harness.scenario.source.reader import MAX_BYTES
 
 KEYS = frozenset({"scenario", "source", "network", "topology", "traffic", "expect", "variants"})
 ENOUGH = 3
-_MOST_SHOWN = 4
+_MAX_SHOWN = 4
 """The maximum number of file names to list. The remaining files are only counted."""
 
 _KEY_AT_MARGIN = re.compile(r"""^["']?(\w+)["']?[ \t]*:(?=\s|$)""", re.MULTILINE)
@@ -35,17 +35,17 @@ def is_ours(path: Path) -> bool:
     except OSError:
         return False
     # Scan for unindented keys first, because an error can make the file invalid YAML.
-    return _enough(_KEY_AT_MARGIN.findall(text)) or _enough(_keys(text, path))
+    return _has_enough_keys(_KEY_AT_MARGIN.findall(text)) or _has_enough_keys(_keys(text, path))
 
 
 def left_out(files: Iterable[Path]) -> str:
     """Return the message about files that were skipped because they belong to other tools."""
     names = [str(file) for file in files]
-    more = f" and {len(names) - _MOST_SHOWN} more" if len(names) > _MOST_SHOWN else ""
-    return f"skipped files that are not multicast-harness scenarios: {', '.join(names[:_MOST_SHOWN])}{more}"
+    more = f" and {len(names) - _MAX_SHOWN} more" if len(names) > _MAX_SHOWN else ""
+    return f"skipped files that are not multicast-harness scenarios: {', '.join(names[:_MAX_SHOWN])}{more}"
 
 
-def _enough(keys: list[str]) -> bool:
+def _has_enough_keys(keys: list[str]) -> bool:
     return len(KEYS.intersection(keys)) >= ENOUGH
 
 

@@ -48,7 +48,7 @@ def _stream(**keys: Any) -> Pattern:
     return Pattern(shape="stream", keys=keys, asked={})
 
 
-def _from_one(**keys: Any) -> Pattern:
+def _single_sender(**keys: Any) -> Pattern:
     """Return a pattern with a single sender, such as a clock, a microphone or a master."""
     return Pattern(
         shape="stream",
@@ -80,15 +80,15 @@ PATTERNS: Mapping[PatternName, Pattern] = {
         },
     ),
     "artemis": _stream(group="231.7.7.7", port=9876, rate="0.5/s"),
-    "dante": _from_one(group="224.0.1.129", port=319, rate="4/s"),
+    "dante": _single_sender(group="224.0.1.129", port=319, rate="4/s"),
     "dds": _DDS,
     "hazelcast": _discovery(group="224.2.2.3", port=54327, ttl=32, interval="125ms", count=16),
     "ignite": _discovery(group="228.1.2.4", port=47400, interval="500ms", count=2),
     "infinispan": _JGROUPS,
-    "keepalived": _from_one(group="224.0.0.18", port=112, ttl=255, rate="1/s"),
+    "keepalived": _single_sender(group="224.0.0.18", port=112, ttl=255, rate="1/s"),
     "keycloak": _JGROUPS,
     "mdns": _discovery(group="224.0.0.251", port=5353, ttl=255, interval="250ms", count=3),
-    "mod-cluster": _from_one(group="224.0.1.105", port=23364, rate="0.1/s"),
+    "mod-cluster": _single_sender(group="224.0.1.105", port=23364, rate="0.1/s"),
     "oracle-rac": _discovery(group="230.0.1.0", port=42424, interval="1s", count=10),
     "ros2": _DDS,
     "vxlan": Pattern(

@@ -32,4 +32,4 @@ def indistinct(variants: Sequence[tuple[str, Scenario]]) -> Iterator[tuple[str, 
 
 def _expected(scenario: Scenario) -> tuple[Expectation, ...]:
     """Return the expectations with their ``why`` text removed."""
-    return tuple(one.model_copy(update={"why": None}) for one in scenario.expect)
+    return tuple(expectation.model_copy(update={"why": None}) for expectation in scenario.expect)

@@ -26,7 +26,7 @@ _DIALECT = "https://json-schema.org/draft/2020-12/schema"
 _REFERENCE = "#/$defs/"
 _RELAXED = "Changed"
 """The name prefix for the copy of a definition that has no required keys."""
-_WHOLE = frozenset(
+_NEVER_RELAXED = frozenset(
     {
         "AssumptionEntry",
         "Step",
@@ -83,7 +83,7 @@ def schema_for_scenarios() -> Schema:
         variant[name]["description"] = "Appended to the base scenario's list."
     schema["properties"]["network"] = _pointing_to_relaxed(schema["properties"]["network"])
     definitions.update(relaxed)
-    whole: Schema = _names_only(_used_only({"$schema": _DIALECT, **_shared(schema)}))
+    whole: Schema = _restrict_key_names(_prune_definitions({"$schema": _DIALECT, **_shared(schema)}))
     variants: Schema = whole["properties"]["variants"]
     variants["patternProperties"] = {
         pattern: _or_null(described) for pattern, described in variants["patternProperties"].items()
@@ -101,7 +101,7 @@ def schema_for_topologies() -> Schema:
     schema["properties"]["network"] = {"$ref": f"{_REFERENCE}Network", "description": words}
     shared = _shared({**schema, "$defs": definitions})
     shared["$defs"] = {name: _with_parameters(definition) for name, definition in shared["$defs"].items()}
-    whole: Schema = _names_only(_used_only({"$schema": _DIALECT, **shared}))
+    whole: Schema = _restrict_key_names(_prune_definitions({"$schema": _DIALECT, **shared}))
     return whole
 
 
@@ -131,16 +131,16 @@ def _pointing_to_values(schema: Any, values: dict[str, Schema]) -> Any:
             return schema
 
 
-def _names_only(schema: Any) -> Any:
+def _restrict_key_names(schema: Any) -> Any:
     """Make mappings that are keyed by name reject keys that are not valid names."""
     match schema:
         case {"patternProperties": _, **rest}:
-            inside = {key: _names_only(value) for key, value in schema.items()}
+            inside = {key: _restrict_key_names(value) for key, value in schema.items()}
             return inside if "additionalProperties" in rest else {**inside, "additionalProperties": False}
         case dict():
-            return {key: _names_only(value) for key, value in schema.items()}
+            return {key: _restrict_key_names(value) for key, value in schema.items()}
         case list():
-            return [_names_only(value) for value in schema]
+            return [_restrict_key_names(value) for value in schema]
         case _:
             return schema
 
@@ -149,7 +149,7 @@ def _relaxed(definitions: dict[str, Schema]) -> dict[str, Schema]:
     """Return copies of the object definitions that have no required keys and refer to each other."""
     relaxed: dict[str, Schema] = {}
     for name, definition in definitions.items():
-        if definition.get("type") != "object" or name in _WHOLE or name == "Variant":
+        if definition.get("type") != "object" or name in _NEVER_RELAXED or name == "Variant":
             continue
         changed = _pointing_to_relaxed(copy.deepcopy(definition))
         changed.pop("required", None)
@@ -172,7 +172,7 @@ def _pointing_to_relaxed(schema: Any) -> Any:
     match schema:
         case {"$ref": str(reference), **rest}:
             name = reference.removeprefix(_REFERENCE)
-            relaxable = name not in _WHOLE and name not in _ENUMS
+            relaxable = name not in _NEVER_RELAXED and name not in _ENUMS
             return {"$ref": f"{_REFERENCE}{_RELAXED if relaxable else ''}{name}", **rest}
         case dict():
             return {key: _pointing_to_relaxed(value) for key, value in schema.items()}
@@ -223,7 +223,7 @@ def _with_parameters(schema: Any) -> Any:
             return schema
 
 
-def _used_only(schema: Schema) -> Schema:
+def _prune_definitions(schema: Schema) -> Schema:
     """Remove unreferenced definitions from the schema."""
     definitions: dict[str, Schema] = schema["$defs"]
     used: set[str] = set()

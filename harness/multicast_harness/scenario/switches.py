@@ -332,7 +332,7 @@ class Switch(SwitchSettings):
 
     @field_validator("bond")
     @classmethod
-    def _in_one_vlan(cls, bond: Bond | None, info: ValidationInfo) -> Bond | None:
+    def _reject_bond_with_vlans(cls, bond: Bond | None, info: ValidationInfo) -> Bond | None:
         if bond is not None and info.data.get("vlans"):
             raise ValueError(
                 "a bond is not supported on a switch with VLANs; define each member as a separate link "
@@ -342,7 +342,7 @@ class Switch(SwitchSettings):
 
     @field_validator("vlan_snooping")
     @classmethod
-    def _each_vlan_by_itself(cls, on: bool | None, info: ValidationInfo) -> bool | None:
+    def _require_per_vlan_snooping(cls, on: bool | None, info: ValidationInfo) -> bool | None:
         if on is False and info.data.get("vlans"):
             raise ValueError(
                 "a single querier for all VLANs of a bridge is not modelled; to make a VLAN filter "

@@ -13,7 +13,7 @@ from multicast_harness.scenario.patterns import Patterned, shape_of
 from multicast_harness.scenario.strict import Strict
 
 _STARTS = "The start times of nodes that do not start with the others."
-_REPORTS = {
+_COMMON_HINTS = {
     "rate": 'for a tool, use "interval: 1s"',
     "senders": 'set "senders" in the "reports" expectation instead',
 }
@@ -50,7 +50,7 @@ class OmpingUse(ToolUse):
     """Run omping on each of these nodes. The nodes query each other."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        **_REPORTS,
+        **_COMMON_HINTS,
         "rate": 'for omping, use "interval: 1s"',
         "nodes": 'list the nodes under "omping" instead',
         "server": "omping has no server, because every node replies to the others",
@@ -81,11 +81,11 @@ class OmpingUse(ToolUse):
     )
 
 
-class _Asking(ToolUse):
+class _SsmpingClient(ToolUse):
     """The settings common to ssmping and asmping."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        **_REPORTS,
+        **_COMMON_HINTS,
         "interval": "ssmping and asmping always send one request per second",
         "port": "ssmpingd always uses port 4321",
         "ttl": "ssmping and asmping always use a TTL of 64",
@@ -103,11 +103,11 @@ class _Asking(ToolUse):
     )
 
 
-class SsmpingUse(_Asking):
+class SsmpingUse(_SsmpingClient):
     """Run ssmping on these nodes. They query the server and receive multicast from that source only."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        **_Asking.elsewhere,
+        **_SsmpingClient.elsewhere,
         "group": "ssmping always uses the group 232.43.211.234; use asmping to choose a different group",
     }
 
@@ -115,7 +115,7 @@ class SsmpingUse(_Asking):
     version: Literal[4, 6] = Field(4, description="The IP version.")
 
 
-class AsmpingUse(_Asking):
+class AsmpingUse(_SsmpingClient):
     """Run asmping on these nodes. They query the server and join a group for any source."""
 
     asmping: Who = Field(description="The client nodes that run asmping.")
@@ -131,7 +131,7 @@ class McfirstUse(ToolUse):
     """Run mcfirst on these nodes. They listen to a group and send no requests."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        **_REPORTS,
+        **_COMMON_HINTS,
         "server": 'mcfirst only listens and has no server; use "source: n1" to receive from a single node',
         "interval": "mcfirst does not send any packets",
     }
@@ -189,7 +189,7 @@ class CorosyncUse(ToolUse, CorosyncSettings):
     """Run corosync on these nodes. They form a ring, and each node's application sends to all nodes."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        **_REPORTS,
+        **_COMMON_HINTS,
         "rate": 'for a cluster, use "messages: 2/s"',
         "interval": 'for a cluster, use "messages: 2/s"',
         "nodes": 'list the nodes under "corosync" instead',
@@ -224,7 +224,7 @@ class DiscoveryUse(ToolUse, Patterned):
     """Peer discovery: each node sends a request to a group when it starts, and peers respond by unicast."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
-        **_REPORTS,
+        **_COMMON_HINTS,
         "nodes": 'list the nodes under "discovery" instead',
         "senders": 'every node both sends and answers requests, so list the nodes under "discovery" instead',
         "receivers": (

@@ -85,7 +85,7 @@ def _path(name: Scalar, scenario: Path) -> Path:
         if "\0" in text or not path.is_file():
             raise ScenarioError((name.where.problem(f'the topology file "{text}" does not exist'),))
         return path
-    there = {path.name.removesuffix(SUFFIX): path for path in reversed(tuple(_near_and_shipped(scenario)))}
+    there = {path.name.removesuffix(SUFFIX): path for path in reversed(tuple(_candidate_files(scenario)))}
     if text not in there:
         hint = closest(text, there) or f"; available: {', '.join(sorted(there))}"
         message = (
@@ -102,7 +102,7 @@ def as_seen(path: Path) -> Path:
     return path.relative_to(here) if path.is_relative_to(here) else path
 
 
-def _near_and_shipped(scenario: Path) -> Iterator[Path]:
+def _candidate_files(scenario: Path) -> Iterator[Path]:
     """Yield all candidate topology files, nearest first and bundled ones last."""
     near = (folder / "topologies" for folder in scenario.absolute().parents)
     for folder in (*near, shipped.folder("topologies")):
@@ -123,7 +123,7 @@ def _values(use: Use, topology: Topology, path: Path) -> dict[str, ScalarValue]:
             hint = closest(key.text, values) or known
             message = f'"{key.text}" is not a parameter of {use.name.text}{hint}'
             problems.append(key.where.problem(message))
-        elif not isinstance(node, Scalar) or not _alike(node.value, values[key.text]):
+        elif not isinstance(node, Scalar) or not _has_same_type(node.value, values[key.text]):
             message = (
                 f'"{key.text}" must be {_kind(values[key.text])}, like its default value {values[key.text]}'
             )
@@ -135,7 +135,7 @@ def _values(use: Use, topology: Topology, path: Path) -> dict[str, ScalarValue]:
     return values
 
 
-def _alike(value: ScalarValue, default: ScalarValue) -> bool:
+def _has_same_type(value: ScalarValue, default: ScalarValue) -> bool:
     if isinstance(default, bool) or isinstance(value, bool):
         return isinstance(default, bool) and isinstance(value, bool)
     if isinstance(default, str):

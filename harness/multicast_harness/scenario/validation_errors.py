@@ -29,7 +29,7 @@ _BOUNDS = {
     "greater_than": ("gt", "more than"),
     "less_than": ("lt", "less than"),
 }
-_MOST_SHOWN = 80
+_MAX_LIST_LENGTH = 80
 """The maximum length in characters of a list of keys. Longer lists are abbreviated."""
 _KINDS = {
     "int": "an integer",
@@ -60,7 +60,7 @@ def _problem(detail: ErrorDetails, tree: Node, model: type[BaseModel]) -> Proble
         case "missing":
             return find(tree, _without_last_tag(loc[:-1])).problem(f'missing key "{loc[-1]}"')
         case "model_type":
-            keys = _some(_keys(model, loc))
+            keys = _abbreviate(_keys(model, loc))
             message = f"expected a mapping{keys and f' (keys: {keys})'}, got {_shown(detail['input'])}"
             return find(tree, loc).problem(message)
         case "union_tag_invalid":
@@ -75,7 +75,7 @@ def _unknown_key(name: str, model: type[BaseModel], loc: Location) -> str:
     if found is None:
         return f'unknown key "{name}"'
     keys = _keys(model, loc)
-    known = f"; valid keys: {', '.join(keys)}" if _some(keys) == ", ".join(keys) else ""
+    known = f"; valid keys: {', '.join(keys)}" if _abbreviate(keys) == ", ".join(keys) else ""
     there = f"; {found.elsewhere[name]}" if issubclass(found, Strict) and name in found.elsewhere else ""
     return f'unknown key "{name}"{there or closest(name, keys) or known}'
 
@@ -91,11 +91,11 @@ def _message(detail: ErrorDetails) -> str:
         case "value_error":
             message = str(context["error"])
         case "literal_error" | "enum":
-            message = _none_of(given, str(context["expected"]))
+            message = _invalid_choice(given, str(context["expected"]))
         case "string_pattern_mismatch":
-            what = "key" if detail["loc"][-1:] == (KEY_MARK,) else "name"
+            noun = "key" if detail["loc"][-1:] == (KEY_MARK,) else "name"
             message = (
-                f"{_shown(given)} is not a valid {what}; start with a letter and use only letters, digits, "
+                f"{_shown(given)} is not a valid {noun}; start with a letter and use only letters, digits, "
                 '"-" and "_"'
             )
             if context["pattern"] == DEVICE_NAME:
@@ -116,17 +116,17 @@ def _message(detail: ErrorDetails) -> str:
     return message
 
 
-def _some(keys: tuple[str, ...]) -> str:
+def _abbreviate(keys: tuple[str, ...]) -> str:
     """List the keys, or only the first few if the list would be too long."""
     listed = ", ".join(keys)
-    return listed if len(listed) <= _MOST_SHOWN else ", ".join((*keys[:4], "..."))
+    return listed if len(listed) <= _MAX_LIST_LENGTH else ", ".join((*keys[:4], "..."))
 
 
 def _number(bound: object) -> str:
     return f"{bound:g}" if isinstance(bound, float) else str(bound)
 
 
-def _none_of(given: object, expected: str) -> str:
+def _invalid_choice(given: object, expected: str) -> str:
     """Return the message for an invalid choice. Pydantic formats ``expected`` as ``'a', 'b' or 'c'``."""
     choices = [choice.strip(" '") for choice in expected.replace(" or ", ", ").split(", ")]
     return f"{_shown(given)} is not one of {', '.join(choices)}{closest(str(given), choices)}"

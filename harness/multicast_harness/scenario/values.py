@@ -14,10 +14,10 @@ from multicast_harness.scenario.source.duration import parse as duration
 from multicast_harness.scenario.values6 import parse_address6, parse_group6
 
 _MOMENT = re.compile(r"^(?P<step>[a-zA-Z][\w-]*?)(?:\s*(?P<sign>[+-])\s*(?P<offset>\d[\d.]*\s*[a-z]+))?$")
-_MOMENTS = 'expected a time such as 260s, a step name, or a step name with an offset such as "name + 10s"'
+_TIME_HINT = 'expected a time such as 260s, a step name, or a step name with an offset such as "name + 10s"'
 _VLAN = re.compile(r"[1-9][0-9]{0,3}")
 _IN_A_VLAN = re.compile(r"(?P<switch>.+)\.(?P<vlan>[0-9]+)")
-_PER = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
+_SECONDS_PER_UNIT = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 
 MOST_A_SECOND = 10_000
 """The maximum rate. A single process cannot send and record more without falling behind."""
@@ -45,13 +45,13 @@ def parse_length(value: Any) -> float:
 def parse_moment(value: Any) -> dict[str, str | float | None]:
     """Parse ``260s``, ``querier-dies`` or ``querier-dies + 10s`` to the fields of a Moment."""
     if isinstance(value, bool) or not isinstance(value, str | int | float):
-        raise ValueError(_MOMENTS)
+        raise ValueError(_TIME_HINT)
     text = re.sub(r"(?<=\s)[\u2013\u2212](?=\s)", "-", str(value).strip())  # undo a word processor's " - "
     if not text[:1].isalpha():
         return {"offset_s": duration(value)}
     match = _MOMENT.match(text)
     if match is None:
-        msg = f'"{text}" is not a valid time: {_MOMENTS}'
+        msg = f'"{text}" is not a valid time: {_TIME_HINT}'
         raise ValueError(msg)
     offset_s = duration(match["offset"].replace(" ", "")) if match["offset"] else 0.0
     return {"step": match["step"], "offset_s": -offset_s if match["sign"] == "-" else offset_s}
@@ -91,10 +91,10 @@ def parse_on_off_or_settings(value: Any) -> bool:
 def parse_rate(value: Any) -> float:
     """Parse ``10/s`` or ``6/m`` to datagrams per second."""
     match = re.fullmatch(r"([0-9]+(?:\.[0-9]+)?)\s*/\s*(ms|s|m|h)", str(value))
-    if match is None or not 0 < float(match[1]) / _PER[match[2]] <= MOST_A_SECOND:
+    if match is None or not 0 < float(match[1]) / _SECONDS_PER_UNIT[match[2]] <= MOST_A_SECOND:
         msg = f'"{value}" is not a valid rate; use a value such as 10/s or 6/m, up to {MOST_A_SECOND}/s'
         raise ValueError(msg)
-    return float(match[1]) / _PER[match[2]]
+    return float(match[1]) / _SECONDS_PER_UNIT[match[2]]
 
 
 def parse_share(value: Any) -> float:
@@ -175,7 +175,7 @@ def parse_any_address(value: Any) -> IPv4Address | IPv6Address:
 
 def parse_any_addresses(value: Any) -> tuple[IPv4Address | IPv6Address, ...]:
     """Parse one address, a comma-separated string of addresses, or a list."""
-    return tuple(parse_any_address(one) for one in parse_names(value))
+    return tuple(parse_any_address(name) for name in parse_names(value))
 
 
 def parse_mac(value: Any) -> str:

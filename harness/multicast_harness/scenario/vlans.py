@@ -17,14 +17,14 @@ _SECTIONS = frozenset({"switches", "bridges"})
 
 def with_vlans_as_mappings(network: Node) -> Node:
     """Return the network with the VLANs of all switches and bridges in the long form."""
-    return _changed(network, lambda key, section: _section(section) if key in _SECTIONS else section)
+    return _map_values(network, lambda key, section: _section(section) if key in _SECTIONS else section)
 
 
 def _section(section: Node) -> Node:
-    return _changed(section, lambda _, switch: _changed(switch, _of_switch))
+    return _map_values(section, lambda _, switch: _map_values(switch, _expand_vlans))
 
 
-def _of_switch(key: str, value: Node) -> Node:
+def _expand_vlans(key: str, value: Node) -> Node:
     if key != "vlans" or not isinstance(value, Sequence):
         return value
     try:
@@ -39,7 +39,7 @@ def _of_switch(key: str, value: Node) -> Node:
     return Mapping(entries=entries, where=value.where)
 
 
-def _changed(node: Node, change: Callable[[str, Node], Node]) -> Node:
+def _map_values(node: Node, change: Callable[[str, Node], Node]) -> Node:
     """Apply ``change`` to each value of a mapping. Other nodes are returned unchanged."""
     if not isinstance(node, Mapping):
         return node

@@ -61,7 +61,7 @@ class ClusterReader(Reader):
         for name, sees in written.items():
             for node in self._nodes(tool, (name,), (*loc, name)):
                 others = self._nodes(tool, sees, (*loc, name))
-                found.append((node, tuple(one for one in tool.hosts if one == node or one in others)))
+                found.append((node, tuple(host for host in tool.hosts if host == node or host in others)))
         return found
 
     def _nodes(self, tool: PlanCorosync, written: tuple[str, ...], loc: Loc) -> tuple[str, ...]:

@@ -94,15 +94,15 @@ class Expectations:
                 latest_s = max(latest_s, self._end_s(written, loc, 0.0, 0.0))
                 continue
             if isinstance(written, Reports):
-                reporting = (one for one in streams.tools if one.name == written.reports)
-                latest_s = max([latest_s, *(one.start_s + EVIDENCE * one.period_s for one in reporting)])
+                reporting = (tool for tool in streams.tools if tool.name == written.reports)
+                latest_s = max([latest_s, *(tool.start_s + EVIDENCE * tool.period_s for tool in reporting)])
                 continue
             if isinstance(written, Found):
-                looking = (one for one in streams.tools if one.name == written.found)
-                starts_s = (one.start_of(host) for one in looking for host in one.hosts)
+                looking = (tool for tool in streams.tools if tool.name == written.found)
+                starts_s = (tool.start_of(host) for tool in looking for host in tool.hosts)
                 latest_s = max([latest_s, *(start_s + written.within for start_s in starts_s)])
                 continue
-            judged = self._judged(written, streams, loc)
+            judged = self._evaluated_streams(written, streams, loc)
             slowest_s = max((stream.period_s for stream in judged), default=0.0)
             start_s = max((stream.start_s for stream in judged), default=0.0)
             latest_s = max(latest_s, self._end_s(written, loc, start_s, EVIDENCE * slowest_s))
@@ -123,7 +123,9 @@ class Expectations:
             begins_s = max(begins_s, self._moments.at_s(written.between[1], (*loc, "between", 1)) or 0.0)
         return begins_s + evidence_s
 
-    def _judged(self, written: _StreamWindow | Load, streams: Streams, loc: Loc) -> tuple[PlanStream, ...]:
+    def _evaluated_streams(
+        self, written: _StreamWindow | Load, streams: Streams, loc: Loc
+    ) -> tuple[PlanStream, ...]:
         if isinstance(written, Load):
             if written.stream is None:
                 return streams.multicast
@@ -148,9 +150,9 @@ class Expectations:
         """
         found: list[Expectation] = []
         for index, written in enumerate(self._variant.scenario.expect):
-            one = self._read(written, ("expect", index), streams, joiners, duration_s)
-            if one is not None:
-                found.append(one)
+            expectation = self._read(written, ("expect", index), streams, joiners, duration_s)
+            if expectation is not None:
+                found.append(expectation)
         return tuple(found)
 
     def _read(
@@ -165,7 +167,7 @@ class Expectations:
         if isinstance(written, SwitchState | RouterState | Queries | Reports | ClusterState | Found):
             return self._about_devices(written, loc, where, streams, duration_s)
         before = len(self._mistakes)
-        judged = self._judged(written, streams, loc)
+        judged = self._evaluated_streams(written, streams, loc)
         subject = self._subject(written, loc, judged, joiners, duration_s)
         if subject is None or len(self._mistakes) > before:
             return None
@@ -276,12 +278,12 @@ class Expectations:
         """Resolve a matrix with one row per sender. "all" in a row means the audience minus the sender."""
         everyone = self._audience_names(subject, stream, joiners)
         rows: dict[str, tuple[str, ...]] = {}
-        for sender, who in matrix.items():
+        for sender, receivers in matrix.items():
             row_loc = (*loc, sender)
             names = self._names.expanded(sender, subject.senders)
             if not names:
                 self._mistakes.add(row_loc, f"{sender} does not send {stream.name}", key=True)
-            hears = self._names.who(who, row_loc, self._mistakes, everyone=everyone)
+            hears = self._names.who(receivers, row_loc, self._mistakes, everyone=everyone)
             outsiders = [name for name in hears if name not in everyone]
             if outsiders:
                 message = f"the receivers of this expectation do not include {', '.join(outsiders)}"
@@ -380,7 +382,7 @@ class Expectations:
         audience, names = self._audience(
             written.load if isinstance(written, Load) else written.to, (*loc, key)
         )
-        if audience is Audience.MEMBERS and not self._ever_members(judged, joiners):
+        if audience is Audience.MEMBERS and not self._has_members(judged, joiners):
             self._mistakes.add((*loc, key), f"no host ever joins {judged[0].name}")
         window = self._window(written, loc, min(stream.start_s for stream in judged), duration_s)
         if window is None:
@@ -394,7 +396,7 @@ class Expectations:
             until_s=window[1],
         )
 
-    def _ever_members(self, judged: tuple[PlanStream, ...], joiners: frozenset[tuple[str, int]]) -> bool:
+    def _has_members(self, judged: tuple[PlanStream, ...], joiners: frozenset[tuple[str, int]]) -> bool:
         numbers = {stream.number for stream in judged}
         return any(stream.receivers for stream in judged) or any(number in numbers for _, number in joiners)
 

@@ -38,7 +38,10 @@ class QuerierReader(Reader):
             )
             return None
         known = self.names.known("router", written.router, self.names.hosts, place, self.mistakes)
-        host = next((one for one in self.network.hosts if known and one.name == written.router), None)
+        host = next(
+            (candidate for candidate in self.network.hosts if known and candidate.name == written.router),
+            None,
+        )
         if at_s is None or host is None or not self.moments.in_time(at_s, (*loc, "at"), self.duration_s):
             return None
         seen = {Dialect.IGMP: written.querier, Dialect.MLD: written.mld_querier}
@@ -51,13 +54,15 @@ class QuerierReader(Reader):
                     f"on {host.name}",
                 )
                 return None
-        judged = {dialect: one for dialect, one in seen.items() if one is not None}
+        judged = {dialect: querier for dialect, querier in seen.items() if querier is not None}
         return ExpectTables(
             where=where,
             switch=host.name,
             at_s=at_s,
             groups=None,
-            querier=ByProtocol({key: None if isinstance(one, str) else one for key, one in judged.items()}),
+            querier=ByProtocol(
+                {key: None if isinstance(querier, str) else querier for key, querier in judged.items()}
+            ),
         )
 
     def _queries(self, written: Queries, loc: Loc, where: Origin) -> ExpectQueries | None:
@@ -132,8 +137,10 @@ class QuerierReader(Reader):
         devices = domains(
             source, self.names, loc, self.mistakes, kind="switch, router or node", others=self.names.hosts
         )
-        switches = (one.querier_ready.get(dialect) for one in self.network.switches if one.name in devices)
-        hosts = (one.querier.get(dialect) for one in self.network.hosts if one.name in devices)
+        switches = (
+            switch.querier_ready.get(dialect) for switch in self.network.switches if switch.name in devices
+        )
+        hosts = (host.querier.get(dialect) for host in self.network.hosts if host.name in devices)
         found = [ready.address for ready in switches if ready is not None]
         found += [querier.config.address for querier in hosts if querier is not None]
         if devices and not found and self.network.complete:

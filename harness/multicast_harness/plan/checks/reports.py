@@ -12,7 +12,7 @@ from multicast_harness.plan.workloads.tool_runs import ended_by_s
 from multicast_harness.scenario.expectations import Bounds, Loss, Reports
 from multicast_harness.scenario.source.duration import text as seconds
 
-_NOT_COUNTED = ("loss", "duplicates", "first")
+_NEED_REQUESTS = ("loss", "duplicates", "first")
 """Statistics that are unavailable from a tool that sends no requests."""
 
 
@@ -49,7 +49,7 @@ class ReportReader(Reader):
         )
 
     def _check_cast(self, tool: PlanTool, written: Reports, loc: Loc) -> None:
-        for key in () if tool.asks else _NOT_COUNTED:
+        for key in () if tool.asks else _NEED_REQUESTS:
             if getattr(written, key) is not None:
                 message = f'{tool.program} does not send requests, so it cannot report "{key}"'
                 self.mistakes.add((*loc, key), message)
@@ -70,7 +70,7 @@ class ReportReader(Reader):
     def _hosts(self, tool: PlanTool, written: Reports, loc: Loc) -> tuple[str, ...]:
         place = (*loc, "to")
         hosts = self.names.who(written.to, place, self.mistakes, everyone=tool.hosts)
-        self._check_strangers(hosts, tool.hosts, place, f"{tool.name} does not run on")
+        self._check_selection(hosts, tool.hosts, place, f"{tool.name} does not run on")
         return hosts
 
     def _peers(self, tool: PlanTool, written: Reports, hosts: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
@@ -83,17 +83,19 @@ class ReportReader(Reader):
             if written.senders == ("all",):
                 return ()
             return self.names.who(written.senders, place, self.mistakes, everyone=self.names.nodes)
-        asked = tuple(dict.fromkeys(peer for host in tool.hosts for peer in tool.peers_of(host)))
-        peers = self.names.who(written.senders, place, self.mistakes, everyone=asked)
-        self._check_strangers(peers, asked, place, f"{tool.name} does not send requests to")
+        known_peers = tuple(dict.fromkeys(peer for host in tool.hosts for peer in tool.peers_of(host)))
+        peers = self.names.who(written.senders, place, self.mistakes, everyone=known_peers)
+        self._check_selection(peers, known_peers, place, f"{tool.name} does not send requests to")
         if len(hosts) == 1 and peers == hosts:
             self.mistakes.add(place, "a node does not report on itself; specify a different sender")
         return peers
 
-    def _check_strangers(self, named: tuple[str, ...], known: tuple[str, ...], place: Loc, what: str) -> None:
+    def _check_selection(
+        self, named: tuple[str, ...], known: tuple[str, ...], place: Loc, prefix: str
+    ) -> None:
         outsiders = [name for name in named if name not in known]
         if outsiders:
-            self.mistakes.add(place, f"{what} {', '.join(outsiders)}")
+            self.mistakes.add(place, f"{prefix} {', '.join(outsiders)}")
         elif not named and known:
             self.mistakes.add(place, f"no nodes are selected; available: {', '.join(known)}")
 

@@ -24,7 +24,7 @@ class TableReader(Reader):
         if at_s is not None and not self.moments.in_time(at_s, (*loc, "at"), self.duration_s):
             at_s = None
         name = one_domain(written.switch, self.names, (*loc, "switch"), self.mistakes)
-        switch = next((one for one in self.network.switches if one.name == name), None)
+        switch = next((candidate for candidate in self.network.switches if candidate.name == name), None)
         if at_s is None or switch is None:
             return None
         groups = tuple(
@@ -41,9 +41,9 @@ class TableReader(Reader):
             Dialect.MLD: written.mld_querier,
         }
         known = {
-            dialect: None if isinstance(one, str) else one
-            for dialect, one in queriers.items()
-            if one is not None
+            dialect: None if isinstance(querier, str) else querier
+            for dialect, querier in queriers.items()
+            if querier is not None
         }
         return ExpectTables(
             where=where,

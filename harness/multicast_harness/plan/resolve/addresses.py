@@ -12,10 +12,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv4Network
 
-_A_BLOCK = 256
-_IN_A_BLOCK = 254
+_BLOCK_SIZE = 256
+_HOSTS_PER_BLOCK = 254
 """The number of addresses per block, excluding those that end in 0 or 255."""
-_A_USUAL_SUBNET = 24
+_TYPICAL_PREFIX = 24
 _WIDE = 22
 """The longest prefix that leaves more addresses for nodes than for routers and switches."""
 
@@ -69,37 +69,39 @@ class AddressPlan:
         """Whether the node, router and switch ranges fit in the subnet without overlapping."""
         first, last = int(self.subnet.network_address), int(self.subnet.broadcast_address)
         if self._small:
-            lowest = last - max(self._switch_below(self.switches), self._router_below(max(self.routers, 1)))
+            lowest = last - max(self._switch_offset(self.switches), self._router_offset(max(self.routers, 1)))
         else:
-            blocks = max(-(-self.switches // _IN_A_BLOCK), 1)
-            lowest = last - self._switch_below((blocks - 1) * _IN_A_BLOCK + 1)
-        nodes_fit = self.nodes == 0 or first + self._node_above(self.nodes) < lowest
-        return nodes_fit and lowest > first and (self._small or self.routers <= _IN_A_BLOCK)
+            blocks = max(-(-self.switches // _HOSTS_PER_BLOCK), 1)
+            lowest = last - self._switch_offset((blocks - 1) * _HOSTS_PER_BLOCK + 1)
+        nodes_fit = self.nodes == 0 or first + self._node_offset(self.nodes) < lowest
+        return nodes_fit and lowest > first and (self._small or self.routers <= _HOSTS_PER_BLOCK)
 
     def node(self, number: int) -> IPv4Address:
         """Return a node's address, counting from 10.77.0.1 and skipping addresses that end in 0 or 255."""
-        return _address(int(self.subnet.network_address) + self._node_above(number))
+        return _address(int(self.subnet.network_address) + self._node_offset(number))
 
     def router(self, number: int) -> IPv4Address:
         """Return a router's address, counting from 10.77.255.1."""
-        return _address(int(self.subnet.broadcast_address) - self._router_below(number))
+        return _address(int(self.subnet.broadcast_address) - self._router_offset(number))
 
     def switch(self, number: int) -> IPv4Address:
         """Return a switch's address, counting from 10.77.254.1 and then from 10.77.253.1."""
-        return _address(int(self.subnet.broadcast_address) - self._switch_below(number))
+        return _address(int(self.subnet.broadcast_address) - self._switch_offset(number))
 
-    def _node_above(self, number: int) -> int:
-        block, place = divmod(number - 1, _IN_A_BLOCK) if self.subnet.prefixlen <= 24 else (0, number - 1)
-        return block * _A_BLOCK + place + 1
+    def _node_offset(self, number: int) -> int:
+        block, place = (
+            divmod(number - 1, _HOSTS_PER_BLOCK) if self.subnet.prefixlen <= 24 else (0, number - 1)
+        )
+        return block * _BLOCK_SIZE + place + 1
 
-    def _router_below(self, number: int) -> int:
-        return number if self._small else _A_BLOCK - 1 - number
+    def _router_offset(self, number: int) -> int:
+        return number if self._small else _BLOCK_SIZE - 1 - number
 
-    def _switch_below(self, number: int) -> int:
+    def _switch_offset(self, number: int) -> int:
         if self._small:
             return self.routers + number
-        block, place = divmod(number - 1, _IN_A_BLOCK)
-        return (block + 2) * _A_BLOCK - 2 - place
+        block, place = divmod(number - 1, _HOSTS_PER_BLOCK)
+        return (block + 2) * _BLOCK_SIZE - 2 - place
 
     @property
     def _small(self) -> bool:
@@ -113,16 +115,16 @@ class AddressPlan:
     def objection(self, device: str, address: IPv4Address) -> str:
         """Return the error message for an address that is not a valid host address in the subnet."""
         cannot = f"{device} cannot use the address {address}"
-        if address in self.subnet or not _is_of_hosts(address):
+        if address in self.subnet or not _is_host_address(address):
             return f"{cannot}: it is not a host address in {self.subnet}"
-        prefix = min(self.subnet.prefixlen, _A_USUAL_SUBNET)
+        prefix = min(self.subnet.prefixlen, _TYPICAL_PREFIX)
         there = IPv4Network((address, prefix), strict=False)
         return (
             f'{cannot}: it is outside network.subnet ({self.subnet}); set "subnet: {there}" under "network"'
         )
 
 
-def _is_of_hosts(address: IPv4Address) -> bool:
+def _is_host_address(address: IPv4Address) -> bool:
     return not (address.is_multicast or address.is_reserved or address.is_loopback or address.packed[0] == 0)
 
 

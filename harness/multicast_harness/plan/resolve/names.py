@@ -41,7 +41,7 @@ class Mistakes:
         be a consequence of that: either the caller passes ``certain``, or its section is unaffected.
         """
         self._count += 1
-        if certain or not self._may_follow(loc):
+        if certain or not self._may_be_secondary(loc):
             self._found.append(self._variant.where(loc, key=key).problem(message))
 
     def add_all(self, loc: Loc, found: Iterable[tuple[str, str]]) -> None:
@@ -61,7 +61,7 @@ class Mistakes:
         if doubts is None or not doubts.about_name(made_as, name):
             self._found.append(self._variant.where(loc).problem(_unknown(kind, name, known)))
 
-    def _may_follow(self, loc: Loc) -> bool:
+    def _may_be_secondary(self, loc: Loc) -> bool:
         """Return whether an error at ``loc`` may just be a consequence of removed parts."""
         doubts = self._variant.doubts
         if doubts is None:
@@ -179,7 +179,7 @@ def read_names(network: Network, mistakes: Mistakes) -> Names:
         if name in RESERVED:
             message = f'"{name}" is a reserved word; choose another name'
             mistakes.add(("network", section, name), message, key=True, certain=True)
-        if objection := _objection(name, count):
+        if objection := _name_error(name, count):
             mistakes.add(("network", section, name), objection, key=True, certain=True)
         names = (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
         if count is not None:
@@ -195,17 +195,17 @@ def read_names(network: Network, mistakes: Mistakes) -> Names:
         return names
 
     levels: list[tuple[str, ...]] = []
-    _check_numbers(network, mistakes)
+    _check_device_counts(network, mistakes)
     for section, devices in (("switches", network.switches), ("bridges", network.bridges)):
-        for name, one in devices.items():
-            made = expand(section, name, one.count)
+        for name, entry in devices.items():
+            made = expand(section, name, entry.count)
             levels.append(made)
-            if one.vlans:
-                vlans.update(dict.fromkeys(made, tuple(one.vlans)))
-                ids = one.vlans if one.count else ()
+            if entry.vlans:
+                vlans.update(dict.fromkeys(made, tuple(entry.vlans)))
+                ids = entry.vlans if entry.count else ()
                 several.update({f"{name}.{vlan}": tuple(f"{new}.{vlan}" for new in made) for vlan in ids})
     routers = tuple(new for name in network.routers for new in expand("routers", name, None))
-    nodes = [new for name, one in network.nodes.items() for new in expand("nodes", name, one.count)]
+    nodes = [new for name, entry in network.nodes.items() for new in expand("nodes", name, entry.count)]
     interfaces = _interfaces(network, several)
     of_routers = _interfaces_of_routers(network, several)
     return Names(
@@ -228,7 +228,13 @@ def _starts(
     for name, nodes in network.nodes.items():
         if nodes.starts is not None:
             found.update(dict.fromkeys(several.get(name, (name,)), nodes.starts))
-    found.update({one: found[node] for one in interfaces if (node := one.rpartition(".")[0]) in found})
+    found.update(
+        {
+            interface: found[node]
+            for interface in interfaces
+            if (node := interface.rpartition(".")[0]) in found
+        }
+    )
     return found
 
 
@@ -260,7 +266,7 @@ def _interfaces_of_routers(network: Network, several: dict[str, tuple[str, ...]]
     return tuple(found)
 
 
-def _objection(name: str, count: int | None) -> str:
+def _name_error(name: str, count: int | None) -> str:
     """Return an error message if the dots in a device name make it invalid, or "" otherwise."""
     switch, vlan = split_vlan(name)
     if vlan:
@@ -276,11 +282,11 @@ def _objection(name: str, count: int | None) -> str:
     return ""
 
 
-def _check_numbers(network: Network, mistakes: Mistakes) -> None:
+def _check_device_counts(network: Network, mistakes: Mistakes) -> None:
     """Raise immediately if there are too many devices to plan, because reading them would take too long."""
-    nodes = sum(one.count or 1 for one in network.nodes.values())
+    nodes = sum(entry.count or 1 for entry in network.nodes.values())
     devices = (*network.switches.values(), *network.bridges.values())
-    switches = sum((one.count or 1) * len(one.vlans or (None,)) for one in devices)
+    switches = sum((switch.count or 1) * len(switch.vlans or (None,)) for switch in devices)
     if nodes > MOST_NODES:
         mistakes.add(("network", "nodes"), f"too many nodes: got {nodes}, but the maximum is {MOST_NODES}")
     if switches > MOST_SWITCHES:

@@ -25,8 +25,8 @@ def to_keys(part: Any) -> dict[str, Any]:
         case PlanHost():
             found |= _two_keys(found.pop("forced_version"), "igmp_version", "mld_version")
             found |= _two_keys(part.emulated, "emulated", "emulated_mld")
-            found |= _two_keys(part.querier.each(lambda one: one.config), "querier", "mld_querier")
-            runs = part.querier.each(lambda one: one.on)
+            found |= _two_keys(part.querier.each(lambda querier: querier.config), "querier", "mld_querier")
+            runs = part.querier.each(lambda querier: querier.on)
             found |= _two_keys(runs, "querier_on", "mld_querier_on", missing=False)
         case Action():
             found |= _two_keys(part.behaviour, "behaviour", "mld")

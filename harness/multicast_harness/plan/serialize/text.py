@@ -42,7 +42,7 @@ from multicast_harness.plan.types.model import (
 from multicast_harness.plan.types.tools import Made, PlanTool
 from multicast_harness.scenario.source.duration import text as seconds
 
-_ABOVE = {
+_LIMIT_ACTIONS = {
     GroupLimit.REFUSE: "then rejects new groups",
     GroupLimit.SNOOPING_OFF: "then floods all multicast",
     GroupLimit.ALL_TO_PORT: "then forwards all groups to a port that is over its limit",
@@ -67,7 +67,7 @@ def digest(plan: Plan) -> str:
     return hashlib.sha256(text.encode("ascii")).hexdigest()
 
 
-_AS_THEY_ARE = frozenset({str, int, float, bool, type(None)})
+_JSON_SCALARS = frozenset({str, int, float, bool, type(None)})
 
 
 @cache
@@ -77,7 +77,7 @@ def _kind(name: str) -> dict[str, str]:
 
 
 def _plain(value: Any) -> Any:
-    if type(value) in _AS_THEY_ARE:  # fast path for nearly all values in a plan
+    if type(value) in _JSON_SCALARS:  # fast path for nearly all values in a plan
         return value
     match value:
         case Enum():
@@ -206,14 +206,14 @@ def _links(plan: Plan) -> Iterator[str]:
 
 def _protocol(behaviour: SnoopingConfig, speed: float) -> Iterator[str]:
     """Yield the lines that describe a switch's configuration for one protocol."""
-    name = _before(behaviour.dialect)
+    name = _protocol_prefix(behaviour.dialect)
     for line in _behaviour(behaviour, speed):
         yield f"  {name}{line}"
     querier = behaviour.querier
     yield f"  {name}querier: {'off' if querier is None else _querier(querier, speed)}"
 
 
-def _before(dialect: Dialect) -> str:
+def _protocol_prefix(dialect: Dialect) -> str:
     """Return the label prefix for a protocol. IGMP has no prefix."""
     return "MLD " if dialect is Dialect.MLD else ""
 
@@ -255,7 +255,7 @@ def _rules(behaviour: SnoopingConfig) -> Iterator[str]:
     limits = ((behaviour.most_groups, ""), (behaviour.most_groups_per_port, " per port"))
     for most, where in limits:
         if most:
-            above = _ABOVE[behaviour.above_most_groups]
+            above = _LIMIT_ACTIONS[behaviour.above_most_groups]
             yield f"at most {most} groups{where}, {above}"
     yield from _relaying(behaviour)
 
@@ -300,12 +300,12 @@ def _querier(querier: QuerierConfig, speed: float) -> str:
         f"{f', start delay {_timer(querier.start_delay_s, speed)}' if querier.start_delay_s else ''}"
         f"{'' if querier.yields else ', never yields'}"
         f"{'' if querier.router_alert else ', no router alert'}"
-        f"{f', ignores queries ({_doubts(querier.ignores)})' if querier.ignores else ''}"
+        f"{f', ignores queries ({_ignored_queries(querier.ignores)})' if querier.ignores else ''}"
     )
 
 
-def _doubts(ignored: tuple[IgnoredQuery, ...]) -> str:
-    return " and ".join(one.value for one in ignored)
+def _ignored_queries(ignored: tuple[IgnoredQuery, ...]) -> str:
+    return " and ".join(kind.value for kind in ignored)
 
 
 def _timer(interval_s: float, speed: float) -> str:
@@ -334,18 +334,21 @@ def _host(host: PlanHost, plan: Plan) -> Iterator[str]:
     yield ", ".join(words)
     for dialect, querier in host.querier.items():
         does = _querier(querier.config, plan.speed) if querier.on else "off"
-        yield f"  {_before(dialect)}querier: {does}"
-    for one in host.emulated.values():
-        yield f"  emulated {one.dialect.name}: {_emulated(one, plan.speed)}"
+        yield f"  {_protocol_prefix(dialect)}querier: {does}"
+    for config in host.emulated.values():
+        yield f"  emulated {config.dialect.name}: {_emulated(config, plan.speed)}"
 
 
 def _route(route: PlanRoute, plan: Plan) -> str:
     """Describe a route, e.g. ``r1 forwards from eth0 to eth1: all groups``."""
-    heard, out = plan.host(route.came_in), plan.host(route.goes_out)
+    ingress, out = plan.host(route.came_in), plan.host(route.goes_out)
     groups = "all groups" if route.first is None else f"{route.first} to {route.last}"
     groups = str(route.first) if route.first is not None and route.first == route.last else groups
     above = f", with a TTL above {route.ttl_threshold}" if route.ttl_threshold > 1 else ""
-    return f"{heard.node or heard.name} forwards from {heard.interface} to {out.interface}: {groups}{above}"
+    return (
+        f"{ingress.node or ingress.name} forwards from {ingress.interface} to {out.interface}: "
+        f"{groups}{above}"
+    )
 
 
 def _emulated(host: HostConfig, speed: float) -> str:
@@ -366,7 +369,7 @@ def _emulated(host: HostConfig, speed: float) -> str:
     if host.extra_delay_s:
         words.append(f"delays responses by {_timer(host.extra_delay_s, speed)}")
     if host.ignores:
-        words.append(f"ignores queries ({_doubts(host.ignores)})")
+        words.append(f"ignores queries ({_ignored_queries(host.ignores)})")
     return ", ".join(words)
 
 
@@ -375,25 +378,25 @@ def _stream(stream: PlanStream) -> str:
     rate = f"one datagram every {seconds(stream.period_s)}, {stream.size} bytes, TTL {stream.ttl}"
     times = f"from {start} to {seconds(stream.stop_s)}"
     if stream.cast is Cast.UNICAST:
-        between = f"unicast port {stream.port}: {_who(stream.senders)}"
+        between = f"unicast port {stream.port}: {_format_names(stream.senders)}"
         return f"{stream.number} {stream.name} {between}, {rate}, {times}"
     sources = "source-specific" if stream.source_specific else "any source"
     group = stream.group if isinstance(stream.group, IPv4Address) else f"[{stream.group}]"
     return (
-        f"{stream.number} {stream.name} {group}:{stream.port}: from {_who(stream.senders)}, {rate}, "
-        f"{times}; initial members: {_who(stream.receivers)} ({sources})"
+        f"{stream.number} {stream.name} {group}:{stream.port}: from {_format_names(stream.senders)}, {rate}, "
+        f"{times}; initial members: {_format_names(stream.receivers)} ({sources})"
     )
 
 
 def _tool(tool: PlanTool) -> str:
     """Describe a tool's hosts, settings, and start and stop times."""
     made = " (installed program)" if tool.made is Made.SYSTEM else ""
-    runs = f"{tool.number} {tool.name}: {tool.program}{made} on {_who(tool.hosts)}"
+    runs = f"{tool.number} {tool.name}: {tool.program}{made} on {_format_names(tool.hosts)}"
     times = f"from {seconds(tool.start_s)} until {seconds(tool.stop_s)} at the latest"
     return ", ".join((runs, *tool.settings(), times))
 
 
-def _who(names: tuple[str, ...]) -> str:
+def _format_names(names: tuple[str, ...]) -> str:
     if len(names) <= SHOWN:
         return " ".join(names) or "none"
     return f"{names[0]} to {names[-1]} ({len(names)})"

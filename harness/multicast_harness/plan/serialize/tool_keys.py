@@ -35,7 +35,7 @@ def tool_keys(tool: PlanTool) -> dict[str, Any]:
 
 def with_own_class(found: dict[str, Any]) -> dict[str, Any]:
     """Convert a tool stored in this format to a record with the tool's specific class and fields."""
-    kind = {one.program: one for one in PLANNED_AS.values()}[found["tool"]["value"]]
+    kind = {tool_class.program: tool_class for tool_class in PLANNED_AS.values()}[found["tool"]["value"]]
     own = {field.name: found[field.name] for field in fields(kind)}
     if "mode" in own:
         own["mode"] = {"is": TransportMethod.__name__, "value": own["mode"]}

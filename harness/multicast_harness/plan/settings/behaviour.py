@@ -81,7 +81,7 @@ _CHOICES: dict[str, type[Enum]] = {
     "on_topology_change": TopologyChange,
 }
 """Maps scenario keys to the enum of their values. Each key is also the name of the configuration field."""
-_OF_THE_PROFILE = (
+_PROFILE_FIELDS = (
     *("unregistered", "flood_until", "membership_interval_s", "router_port_interval_s"),
     *("last_member_interval_s", "last_member_count", "fast_leave", "learn_router_from_zero"),
     *("learn_router_from_pim", "relay_reports_to", "relay_records_to", "report_suppression"),
@@ -98,7 +98,7 @@ _OF_THE_PROFILE = (
     *("on_topology_change", "topology_change_queries"),
 )
 """Fields shared by a profile and the state machine's configuration."""
-_AS_MEASURED: dict[Habits, dict[str, bool]] = {
+_MEASURED_QUIRKS: dict[Habits, dict[str, bool]] = {
     Habits.LINUX_BRIDGE: {
         "elected_querier_only": True,
         "every_record_joins": True,
@@ -121,9 +121,9 @@ _AS_MEASURED: dict[Habits, dict[str, bool]] = {
     Habits.NONE: {},
 }
 """Measured behaviour of the real switches that their profiles do not cover. See docs/kernel-quirks.md."""
-_OF_BOTH = ("last_member_interval_s", "last_member_count")
+_SHARED_WITH_QUERIER = ("last_member_interval_s", "last_member_count")
 """Switch settings that also apply to the switch's querier."""
-_NUMBER_OF_GROUPS = {"most_groups", "most_groups_per_port"}
+_GROUP_LIMIT_KEYS = {"most_groups", "most_groups_per_port"}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -141,12 +141,14 @@ class NamedPorts:
         """Return a copy restricted to ``ports``, such as the ports of one VLAN. Unset fields stay None."""
         static, refused, storm = self.static_groups, self.refused_groups, self.storm_control
         return NamedPorts(
-            router_ports=_those_of(self.router_ports, ports),
-            fast_leave_ports=_those_of(self.fast_leave_ports, ports),
-            no_unregistered_ports=_those_of(self.no_unregistered_ports, ports),
-            static_groups=None if static is None else tuple(one for one in static if one.port in ports),
-            refused_groups=None if refused is None else tuple(one for one in refused if one.port in ports),
-            storm_control=None if storm is None else tuple(one for one in storm if one.port in ports),
+            router_ports=_restrict_to(self.router_ports, ports),
+            fast_leave_ports=_restrict_to(self.fast_leave_ports, ports),
+            no_unregistered_ports=_restrict_to(self.no_unregistered_ports, ports),
+            static_groups=None if static is None else tuple(entry for entry in static if entry.port in ports),
+            refused_groups=None
+            if refused is None
+            else tuple(entry for entry in refused if entry.port in ports),
+            storm_control=None if storm is None else tuple(limit for limit in storm if limit.port in ports),
         )
 
     def fields(self) -> dict[str, Any]:
@@ -184,7 +186,7 @@ def _as_set(names: tuple[str, ...] | None) -> frozenset[str] | None:
     return None if names is None else frozenset(names)
 
 
-def _those_of(names: tuple[str, ...] | None, ports: Collection[str]) -> tuple[str, ...] | None:
+def _restrict_to(names: tuple[str, ...] | None, ports: Collection[str]) -> tuple[str, ...] | None:
     return None if names is None else tuple(name for name in names if name in ports)
 
 
@@ -226,8 +228,8 @@ def as_shipped(profile: Profile, *, mac: str, address: IPv4Address, root: bool =
     ready = profile.querier_config(
         address=NO_ADDRESS if profile.queries_from_zero else address, mac=mac_bytes(mac)
     )
-    shipped: dict[str, Any] = {name: getattr(profile, name) for name in _OF_THE_PROFILE}
-    shipped |= _AS_MEASURED[profile.habits]
+    shipped: dict[str, Any] = {name: getattr(profile, name) for name in _PROFILE_FIELDS}
+    shipped |= _MEASURED_QUIRKS[profile.habits]
     if profile.on_topology_change is TopologyChange.SOLICIT_AT_ROOT:
         shipped["on_topology_change"] = TopologyChange.SOLICIT if root else TopologyChange.FLOOD
     behaviour = SnoopingConfig(
@@ -264,14 +266,14 @@ def changed(configured: Configured, settings: Settings, ports: NamedPorts) -> Co
     if settings.checks is not None:
         fields["checks"] = tuple(HeaderCheck(word) for word in settings.checks)
     fields |= ports.fields()
-    of_querier = {name: fields[name] for name in _OF_BOTH if name in fields}
+    of_querier = {name: fields[name] for name in _SHARED_WITH_QUERIER if name in fields}
     if isinstance(settings.querier, QuerierTimes):
-        of_querier |= _of_querier(settings.querier)
+        of_querier |= _querier_fields(settings.querier)
     if configured.linux_bridge and "router_port_interval_s" in fields:
         of_querier.setdefault("other_querier_interval_s", fields["router_port_interval_s"])
     newest = fields.get("newest_version", configured.behaviour.newest_version)
     if of_querier.get("version", configured.ready.version) > newest:
-        of_querier["version"] = _readable(of_querier, newest, configured.ready.dialect)
+        of_querier["version"] = _supported_version(of_querier, newest, configured.ready.dialect)
     fixed = configured.fixed | of_querier.keys()
     ready = adapted(configured.ready, replace(configured.ready, **of_querier), fixed)
     fields["last_member_count"] = ready.last_member_count
@@ -280,11 +282,11 @@ def changed(configured: Configured, settings: Settings, ports: NamedPorts) -> Co
         fields["router_port_interval_s"] = ready.other_querier_interval_s
     runs = configured.behaviour.querier is not None if settings.querier is None else bool(settings.querier)
     after = replace(configured, behaviour=replace(configured.behaviour, **fields), ready=ready, fixed=fixed)
-    filters = _filters_from_now(after, settings)
+    filters = _new_source_filtering(after, settings)
     return (after if filters is None else after.with_sources(filters)).with_querier(runs)
 
 
-def _readable(of_querier: Mapping[str, Any], newest: int, dialect: Dialect) -> int:
+def _supported_version(of_querier: Mapping[str, Any], newest: int, dialect: Dialect) -> int:
     """Return the query version for a switch that supports versions up to ``newest``.
 
     Raises ValueError if the file sets a later version.
@@ -298,7 +300,7 @@ def _readable(of_querier: Mapping[str, Any], newest: int, dialect: Dialect) -> i
     return newest
 
 
-def _filters_from_now(configured: Configured, settings: Settings) -> bool | None:
+def _new_source_filtering(configured: Configured, settings: Settings) -> bool | None:
     """Return whether a Linux bridge filters by source after these settings, or None if that is unchanged.
 
     ``source_filtering`` also sets the version, unless the same settings specify a version.
@@ -319,12 +321,12 @@ def router_querier(
     dialect: Dialect = Dialect.IGMP,
 ) -> QuerierConfig:
     """Return a router's querier configuration. Raises ValueError like :func:`changed`."""
-    given = {} if isinstance(setting, bool) else _of_querier(setting)
+    given = {} if isinstance(setting, bool) else _querier_fields(setting)
     plain = QuerierConfig(dialect=dialect, address=address, mac=mac_bytes(mac), prefix_length=prefix_length)
     return adapted(plain, replace(plain, **given), given.keys())
 
 
-def _of_querier(settings: QuerierTimes) -> dict[str, Any]:
+def _querier_fields(settings: QuerierTimes) -> dict[str, Any]:
     """Return the querier settings given in the file, keyed by configuration field name."""
     given = _given(settings, _QUERIER_FIELDS)
     if "ignores" in given:
@@ -360,8 +362,8 @@ def in_words(settings: Settings, ports: NamedPorts) -> str:
 def in_port_order(groups: tuple[StaticGroup, ...] | tuple[RefusedGroups, ...]) -> str:
     """Describe per-port groups, e.g. ``239.1.1.1 on p1 p2, 239.2.0.0 to 239.2.255.255 on p3``."""
     found: dict[str, list[str]] = {}
-    for one in groups:
-        found.setdefault(one.groups, []).append(one.port)
+    for entry in groups:
+        found.setdefault(entry.groups, []).append(entry.port)
     return ", ".join(f"{named} on {' '.join(ports)}" for named, ports in found.items())
 
 
@@ -382,7 +384,7 @@ def _setting(key: str, value: object) -> str:
             return f"{name} {duration_text(value)}"
         case tuple():
             return f"{name} {', '.join(map(str, value)) or 'none'}"
-        case 0 if key in _NUMBER_OF_GROUPS:
+        case 0 if key in _GROUP_LIMIT_KEYS:
             return f"{name} unlimited"
         case _:
             return f"{name} {value}"

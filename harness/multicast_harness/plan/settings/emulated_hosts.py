@@ -13,7 +13,7 @@ from multicast_harness.plan.settings.mld import MLD_VERSIONS
 from multicast_harness.plan.types.devices import PlanHost
 from multicast_harness.scenario.hosts import EmulatedHost
 
-_PREFIX_OF_A_LINK = 64
+_LINK_LOCAL_PREFIX = 64
 
 
 def emulated(written: EmulatedHost, host: PlanHost, prefix_length: int) -> HostConfig:
@@ -32,7 +32,7 @@ def emulated_mld(written: EmulatedHost, host: PlanHost) -> HostConfig:
     version: int | None = written.mld_version
     if version is None and written.version is not None:
         version = MLD_VERSIONS[written.version]
-    return replace(base, prefix_length=_PREFIX_OF_A_LINK, dialect=Dialect.MLD, version=version)
+    return replace(base, prefix_length=_LINK_LOCAL_PREFIX, dialect=Dialect.MLD, version=version)
 
 
 def _emulated(written: EmulatedHost, address: Address, host: PlanHost) -> HostConfig:
@@ -51,6 +51,6 @@ def _emulated(written: EmulatedHost, address: Address, host: PlanHost) -> HostCo
         router_alert=written.router_alert,
         hops=written.ttl,
         extra_delay_s=written.extra_delay,
-        ignores=tuple(one for one in IgnoredQuery if one in written.ignores_queries),
+        ignores=tuple(kind for kind in IgnoredQuery if kind in written.ignores_queries),
         mtu=host.mtu,
     )

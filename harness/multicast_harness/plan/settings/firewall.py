@@ -20,28 +20,30 @@ from multicast_harness.scenario.network import Firewall
 PlanWarning = tuple[Loc, str]
 """The location and message of a warning, for example about input that was corrected."""
 
-_CHANGING = frozenset(
+_RULE_COMMANDS = frozenset(
     {"--append", "--insert", "--replace", "--delete", "--policy", "--flush", "--new-chain", "--delete-chain"}
     | {"--rename-chain", "--zero", "-A", "-I", "-R", "-D", "-P", "-F", "-N", "-X", "-E", "-Z"}
 )
-_LOADING = re.compile(r"^-[46fnvx]*M|^--mo(d(p(r(o(be?)?)?)?)?)?(=|$)")
+_MODPROBE_OPTION = re.compile(r"^-[46fnvx]*M|^--mo(d(p(r(o(be?)?)?)?)?)?(=|$)")
 """Matches ``-M``, ``--modprobe`` and its abbreviations, which make the tool run another program."""
-_TYPED = re.compile(r"^(?:sudo\s+)?(?:/\S*/)?(?P<tool>ip6?tables)(?:-legacy|-nft)?\s+(?P<rule>.*)$")
-_TYPED_NFT = re.compile(r"^(?:sudo\s+)?(?:/\S*/)?nft\s+(?P<rest>.*)$")
-_SAVED = re.compile(r"^(?:\*\w+|:\S+ \S+(?: \[\d+:\d+\])?|COMMIT|(?:\[\d+:\d+\] *)?-.*)$")
+_IPTABLES_COMMAND = re.compile(
+    r"^(?:sudo\s+)?(?:/\S*/)?(?P<tool>ip6?tables)(?:-legacy|-nft)?\s+(?P<rule>.*)$"
+)
+_NFT_COMMAND = re.compile(r"^(?:sudo\s+)?(?:/\S*/)?nft\s+(?P<rest>.*)$")
+_SAVE_LINE = re.compile(r"^(?:\*\w+|:\S+ \S+(?: \[\d+:\d+\])?|COMMIT|(?:\[\d+:\d+\] *)?-.*)$")
 _COUNTERS = re.compile(r"^\[\d+:\d+\]\s*")
 _READS_A_FILE = re.compile(r"(?:^|;)\s*include\b", re.MULTILINE)
 
 _DASHES = "\u2010\u2011\u2012\u2013\u2014\u2015\u2212\ufe58\ufe63\uff0d"
 _OPTION = re.compile(rf"^[-{_DASHES}]+(?=\w)")
-_SIGNS = {
+_REPLACEMENTS = {
     **dict.fromkeys(_DASHES, "-"),
     **dict.fromkeys("\u201c\u201d\u201e\u201f\u00ab\u00bb\u2033", '"'),
     **dict.fromkeys("\u2018\u2019\u201a\u201b\u2032", "'"),
     **dict.fromkeys("\u00a0\u2007\u202f", " "),
     **dict.fromkeys("\u200b\u2060\ufeff", ""),
 }
-_MEANT = str.maketrans(_SIGNS)
+_TO_ASCII = str.maketrans(_REPLACEMENTS)
 
 
 def read_firewall(
@@ -69,11 +71,15 @@ def as_typed(text: str) -> tuple[str, tuple[str, ...]]:
 
     def meant(match: re.Match[str]) -> str:
         word = match[0]
-        if word.isascii() or not any(sign in _SIGNS for sign in word):
+        if word.isascii() or not any(sign in _REPLACEMENTS for sign in word):
             return word
         option = _OPTION.match(word)
         rest = word if option is None else word[option.end() :]
-        typed = _option_dashes(option[0], rest) + rest.translate(_MEANT) if option else rest.translate(_MEANT)
+        typed = (
+            _option_dashes(option[0], rest) + rest.translate(_TO_ASCII)
+            if option
+            else rest.translate(_TO_ASCII)
+        )
         warnings[f'"{word}" contains a typographic {_kinds(word)}; it is interpreted as "{typed}"'] = None
         return typed
 
@@ -92,7 +98,9 @@ def _option_dashes(dashes: str, rest: str) -> str:
 
 def _kinds(word: str) -> str:
     names = {"-": "dash", '"': "quote", "'": "quote", " ": "space", "": "space"}
-    found = dict.fromkeys(f"{names[_SIGNS[sign]]} (U+{ord(sign):04X})" for sign in word if sign in _SIGNS)
+    found = dict.fromkeys(
+        f"{names[_REPLACEMENTS[sign]]} (U+{ord(sign):04X})" for sign in word if sign in _REPLACEMENTS
+    )
     return " and ".join(found)
 
 
@@ -122,9 +130,9 @@ def read_rules(tool: str, text: str) -> tuple[FirewallCommand, ...]:
 def _nft_ruleset(text: str) -> str:
     """Return the ruleset, with the command name and shell quoting removed from lines that invoke nft."""
     lines = text.splitlines()
-    if not any(_TYPED_NFT.match(line.strip()) for line in lines):
+    if not any(_NFT_COMMAND.match(line.strip()) for line in lines):
         return text + "\n"
-    typed = ((line, _TYPED_NFT.match(line.strip())) for line in lines)
+    typed = ((line, _NFT_COMMAND.match(line.strip())) for line in lines)
     return "".join(f"{' '.join(_split(call['rest'])) if call else line}\n" for line, call in typed)
 
 
@@ -142,14 +150,14 @@ def _joined(lines: list[str]) -> Iterator[str]:
 
 
 def _read_rule(tool: str, line: str) -> FirewallCommand:
-    typed = _TYPED.match(line)
+    typed = _IPTABLES_COMMAND.match(line)
     if typed is not None and typed["tool"] != tool:
         raise ValueError(f'"{line}" is an {typed["tool"]} rule; move it under "{typed["tool"]}"')
     arguments = _split(typed["rule"] if typed else line)
     if not arguments[:1] or not arguments[0].startswith("-"):
         raise ValueError(f'"{line}" is not an {tool} rule; use the form "-A INPUT -p igmp -j ACCEPT"')
     _check_arguments(tool, line, arguments)
-    if not _CHANGING & {argument[:2] if _is_short(argument) else argument for argument in arguments}:
+    if not _RULE_COMMANDS & {argument[:2] if _is_short(argument) else argument for argument in arguments}:
         raise ValueError(
             f'"{line}" does not change any rules; it must contain one of -A, -I, -R, -D, -P, -F, -N, -X, -E '
             "or -Z"
@@ -164,7 +172,7 @@ def _is_short(argument: str) -> bool:
 def _check_saved(tool: str, lines: list[str]) -> None:
     """Raise ValueError for lines that iptables-save does not write, and for tables without COMMIT."""
     for line in lines:
-        if not _SAVED.match(line):
+        if not _SAVE_LINE.match(line):
             raise ValueError(f'"{line}" is not valid {tool}-save output')
         rule = _COUNTERS.sub("", line)
         if rule.startswith("-"):
@@ -174,7 +182,7 @@ def _check_saved(tool: str, lines: list[str]) -> None:
 
 
 def _check_arguments(tool: str, line: str, arguments: tuple[str, ...]) -> None:
-    if any(_LOADING.match(argument) for argument in arguments):
+    if any(_MODPROBE_OPTION.match(argument) for argument in arguments):
         raise ValueError(f'"{line}" would let {tool} run another program; remove the --modprobe option')
 
 

@@ -38,15 +38,15 @@ class LearningChance(Enum):
 def queriers_at_start(plan: Plan) -> Iterator[QuerierConfig]:
     """Yield the IGMP and MLD queriers that initially run on switches and hosts."""
     behaviours = (behaviour for switch in plan.switches for behaviour in switch.behaviour.values())
-    yield from (querier for one in behaviours if (querier := one.standing_querier()) is not None)
+    yield from (querier for behaviour in behaviours if (querier := behaviour.standing_querier()) is not None)
     queriers = (querier for host in plan.hosts for querier in host.querier.values())
     yield from (querier.config for querier in queriers if querier.on)
 
 
 def mld_version(plan: Plan, host: PlanHost) -> int:
     """Return a host's MLD version: the forced version, or else the lowest among the initial queriers."""
-    asked = (one.version for one in queriers_at_start(plan) if one.dialect is Dialect.MLD)
-    return host.forced_version.get(Dialect.MLD, min(asked, default=Dialect.MLD.records_version))
+    versions = (querier.version for querier in queriers_at_start(plan) if querier.dialect is Dialect.MLD)
+    return host.forced_version.get(Dialect.MLD, min(versions, default=Dialect.MLD.records_version))
 
 
 def igmp_querier(switch: PlanSwitch) -> QuerierConfig | None:
@@ -99,24 +99,24 @@ def learning(switch: PlanSwitch, host: PlanHost, stream: PlanStream, groups: int
     if behaviour is None or not behaviour.snooping:
         return LearningChance.CERTAIN
     speaks = host.emulated.get(dialect)
-    if speaks is not None and not (speaks.reports and _passes(behaviour, speaks)):
+    if speaks is not None and not (speaks.reports and _passes_header_checks(behaviour, speaks)):
         return LearningChance.NEVER
     if stream.source_specific and set(stream.senders) <= {host.name}:
         return LearningChance.NEVER  # the host is the only sender, so it joins no source
     own = _port_of(switch, host) if behaviour.refused_groups else ""
-    if any(one.includes(stream.group, own) for one in behaviour.refused_groups):
+    if any(entry.includes(stream.group, own) for entry in behaviour.refused_groups):
         return LearningChance.NEVER
     any_source = behaviour.any_source_in_ssm or not source_specific(stream.group)
     if not any_source and not stream.source_specific:
         return LearningChance.NEVER
     of_port = behaviour.above_most_groups is not GroupLimit.ALL_TO_PORT
     rooms = (behaviour.most_groups, behaviour.most_groups_per_port if of_port else 0)
-    taken = len({one.group for one in behaviour.static_groups})
+    taken = len({entry.group for entry in behaviour.static_groups})
     full = any(0 < room < groups + taken for room in rooms)
     doubtful = (
         host.firewall
         or full
-        or _too_many(switch, stream)
+        or _exceeds_source_limit(switch, stream)
         or not any_source
         or may_speak_too_new(switch, host, stream.group)
     )
@@ -137,19 +137,19 @@ def may_speak_too_new(switch: PlanSwitch, host: PlanHost, group: Address) -> boo
     return behaviour is not None and behaviour.newest_version < spoken
 
 
-def _too_many(switch: PlanSwitch, stream: PlanStream) -> bool:
+def _exceeds_source_limit(switch: PlanSwitch, stream: PlanStream) -> bool:
     """Return whether the stream has more sources than the switch can store for one member."""
     genuine = switch.data_plane is DataPlane.LINUX_BRIDGE
     return genuine and stream.source_specific and len(stream.senders) > MOST_SOURCES_OF_A_BRIDGE
 
 
-def _passes(behaviour: SnoopingConfig, host: HostConfig) -> bool:
+def _passes_header_checks(behaviour: SnoopingConfig, host: HostConfig) -> bool:
     """Return whether a host's reports pass the switch's header checks."""
     read = behaviour.reads(router_alert=host.router_alert)
-    return read and all(_holds(check, host) for check in behaviour.checks)
+    return read and all(_passes_check(check, host) for check in behaviour.checks)
 
 
-def _holds(check: HeaderCheck, host: HostConfig) -> bool:
+def _passes_check(check: HeaderCheck, host: HostConfig) -> bool:
     match check:
         case HeaderCheck.ROUTER_ALERT:
             return host.router_alert

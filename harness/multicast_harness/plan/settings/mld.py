@@ -18,7 +18,7 @@ from multicast_harness.scenario.switches import MldSettings
 
 MLD_VERSIONS: Mapping[int, int] = {1: 1, 2: 1, 3: 2}
 """Maps each IGMP version to the MLD version with the same messages (RFC 3810 section 1)."""
-_OF_A_BRIDGE = {"address", "version"}
+_BRIDGE_QUERIER_KEYS = {"address", "version"}
 ONE_SETTING = (DataPlane.LINUX_BRIDGE, DataPlane.OPENVSWITCH)
 """The platforms on which IGMP and MLD share their settings."""
 
@@ -115,7 +115,7 @@ def mld_changed(
 def _bridge_changed(configured: Configured, settings: MldSettings, ports: NamedPorts) -> Configured:
     given = settings.model_fields_set
     querier = settings.querier
-    foreign = isinstance(querier, bool) or (querier and querier.model_fields_set - _OF_A_BRIDGE)
+    foreign = isinstance(querier, bool) or (querier and querier.model_fields_set - _BRIDGE_QUERIER_KEYS)
     if given - {"querier", "static_groups"} or foreign:
         raise ValueError(
             'a Linux bridge uses the same settings for IGMP and MLD; move these settings out of "mld", '

@@ -16,7 +16,7 @@ NO_QUERIER = (
 _AGEING_S = (15.0, 3600.0)
 """The range from MCAST_ENTRY_MIN_IDLE_TIME to its MAX counterpart. Other values are silently clamped."""
 
-_WITHOUT = (
+_UNSUPPORTED_KEYS = (
     *("no_unregistered_ports", "static_groups", "refused_groups"),
     *(
         "group_queries",
@@ -68,6 +68,6 @@ def objections(settings: SwitchSettings | MldSettings) -> Iterator[tuple[str, st
             )
     if isinstance(settings, SwitchSettings) and settings.storm_control:
         yield "storm_control", "Open vSwitch does not support storm_control"
-    for key in _WITHOUT:
+    for key in _UNSUPPORTED_KEYS:
         if getattr(settings, key) is not None:
             yield key, f"Open vSwitch does not support {key}"

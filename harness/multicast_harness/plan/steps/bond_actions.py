@@ -29,10 +29,10 @@ def bond_actions(
     if links:
         for bond in bonds:
             above = (host.name for host in hosts if bond.stem is not None and host.switch == bond.host)
-            yield from _of(bond, tuple(above) or (bond.host,), links)
+            yield from _actions_for(bond, tuple(above) or (bond.host,), links)
 
 
-def _of(bond: PlannedBond, nodes: Sequence[str], actions: Iterable[Action]) -> Iterator[Action]:
+def _actions_for(bond: PlannedBond, nodes: Sequence[str], actions: Iterable[Action]) -> Iterator[Action]:
     """Yield the actions of one bond.
 
     Each link change is detected ``miimon`` later, by which time other links may have changed too.
@@ -51,21 +51,21 @@ def _of(bond: PlannedBond, nodes: Sequence[str], actions: Iterable[Action]) -> I
         looks_s = round(at_s + written.miimon, 9)
         up = dict(plugged)
         up.update({interface: is_up for moment_s, is_up, interface, _ in changes if moment_s <= looks_s})
-        before, carries = carries, _chosen(bond, up, carries)
+        before, carries = carries, _next_active_link(bond, up, carries)
         if carries != before:
-            yield _changes_over(bond, before, carries, looks_s, line)
+            yield _failover_action(bond, before, carries, looks_s, line)
             if carries is not None:
                 yield from _reports(bond, nodes, looks_s, line)
 
 
-def _chosen(bond: PlannedBond, up: dict[str, bool], carries: str | None) -> str | None:
+def _next_active_link(bond: PlannedBond, up: dict[str, bool], carries: str | None) -> str | None:
     """Return the next active link, or None if all links are down."""
     preferred = (bond.written.first if bond.written.primary is not None else None, carries)
     order = (*preferred, *bond.written.interfaces)
     return next((interface for interface in order if interface is not None and up[interface]), None)
 
 
-def _changes_over(
+def _failover_action(
     bond: PlannedBond, before: str | None, carries: str | None, at_s: float, line: int
 ) -> Action:
     name = bond.device.name

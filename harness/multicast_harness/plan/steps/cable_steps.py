@@ -57,7 +57,7 @@ class CableSteps:
         found = (self._aggregates.member(name) for name in names)
         return next((member for member in found if member is not None), None)
 
-    def _follow(self, member: Member | None, loc: Loc) -> None:
+    def _notify_bond(self, member: Member | None, loc: Loc) -> None:
         """Notify a bond of a change in one of its member links."""
         if member is not None:
             mute = self._impairments.mute(member.aggregate.ends, member.cable)
@@ -73,7 +73,7 @@ class CableSteps:
         change = self._impair(
             step, ends, words, resolve(written), loc, "" if member is None else member.cable
         )
-        self._follow(member, loc)
+        self._notify_bond(member, loc)
         return change
 
     def _impair(
@@ -118,7 +118,7 @@ class CableSteps:
                 loc, f"there is nothing to repair: the link {words} has no impairment at that time"
             )
         impaired = self._impairments.repair(_ends(lanes), cable)
-        self._follow(member, loc)
+        self._notify_bond(member, loc)
         return Change(kind=ActionKind.REPAIR, text=f"repair {words}", impaired=impaired)
 
     @property
@@ -152,7 +152,7 @@ class CableSteps:
             return None
         self._aggregates.set_link(member, up=up)
         impaired = self._impairments.set_link(member.aggregate.ends, member.cable, up=up)
-        self._follow(member, loc)
+        self._notify_bond(member, loc)
         text = f"link {member.name} {'up' if up else 'down'}"
         return Change(kind=ActionKind.IMPAIR, text=text, impaired=impaired)
 
@@ -163,7 +163,7 @@ class CableSteps:
         the link in the named VLAN (sw1.20).
         """
         members = {name: self._aggregates.member(name) for name in names}
-        names = tuple(name if one is None else _end_of(one) for name, one in members.items())
+        names = tuple(name if member is None else _end_of(member) for name, member in members.items())
         bonds = (bond.device.name for bond in self._network.bonds)
         devices = (*self._names.switches, *self._names.domains, *self._names.hosts, *bonds)
         unknown_names = [name for name in names if name.partition(":")[0] not in devices]
@@ -181,8 +181,8 @@ class CableSteps:
             return ()
         found = [lane for lane in self._oriented() if all(map(_is_end, names, lane))]
         if not found and self._network.complete:
-            what = "are not connected to each other" if len(names) == 2 else "is not a connected port"
-            self._mistakes.add(loc, f"{' and '.join(names)} {what}")
+            problem = "are not connected to each other" if len(names) == 2 else "is not a connected port"
+            self._mistakes.add(loc, f"{' and '.join(names)} {problem}")
         cables = dict.fromkeys(physical(lane) for lane in found)
         if len(cables) > 1:
             ports = ", ".join(f"{here.device}:{here.port}" for here, _ in cables)
@@ -203,7 +203,7 @@ class CableSteps:
         for link, loc in zip(self._network.links, self._network.link_locs, strict=True):
             if not link.up:
                 continue
-            a, b = _part(parts, link.a[0]), _part(parts, link.b[0])
+            a, b = _find_root(parts, link.a[0]), _find_root(parts, link.b[0])
             if a == b:
                 self._check_loop(joined, (link.a[0], link.b[0]), loc)
             parts[a] = b
@@ -227,7 +227,7 @@ class CableSteps:
             self._mistakes.add(loc, loop(ring))
 
 
-def _part(parts: dict[str, str], switch: str) -> str:
+def _find_root(parts: dict[str, str], switch: str) -> str:
     """Return the root of the connected component that contains ``switch``."""
     while (above := parts.setdefault(switch, switch)) != switch:
         parts[switch] = switch = parts.setdefault(above, above)

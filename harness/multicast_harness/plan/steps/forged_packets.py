@@ -78,7 +78,7 @@ def read_forge(
     here = (*loc, written.message)
     packet = written.packet
     after_s = _after_s(written, at_s, moments, loc, mistakes)
-    source, source_mac = packet.source or _own(host, packet.dialect), packet.mac or host.mac
+    source, source_mac = packet.source or _default_source(host, packet.dialect), packet.mac or host.mac
     forgery = Forgery(message=_message(packet, source), source=source, source_mac=source_mac)
     try:
         _check(forgery)
@@ -102,7 +102,7 @@ def read_forge(
     return ForgedStep(target=host.name, text=_text(host, forgery), forgery=forgery, after_s=after_s)
 
 
-def _own(host: PlanHost, dialect: Dialect) -> Address:
+def _default_source(host: PlanHost, dialect: Dialect) -> Address:
     """Return the host's normal source address. If any packet is IPv6, every host has an IPv6 address."""
     return host.address if dialect is Dialect.IGMP else host.address_for(ALL_NODES)
 
@@ -173,8 +173,8 @@ def _record(kind: RecordType, group: Address, sources: tuple[Address, ...] = ())
 def _text(host: PlanHost, forgery: Forgery) -> str:
     """Describe a packet: ``n3 forges a query (version 2, 10 s) from 10.77.0.1 without router alert``."""
     dialect = Dialect.of(forgery.source)
-    words = [f"{host.name} forges {_what(forgery.message, dialect)}"]
-    if forgery.source != _own(host, dialect):
+    words = [f"{host.name} forges {_describe_message(forgery.message, dialect)}"]
+    if forgery.source != _default_source(host, dialect):
         words.append(f"from {forgery.source}")
     if forgery.source_mac != host.mac:
         words.append(f"with source MAC {forgery.source_mac}")
@@ -187,7 +187,7 @@ def _text(host: PlanHost, forgery: Forgery) -> str:
     return " ".join(words)
 
 
-def _what(message: Message | Hello, dialect: Dialect) -> str:
+def _describe_message(message: Message | Hello, dialect: Dialect) -> str:
     a = "a" if dialect is Dialect.IGMP else "an MLD"
     records = f"(version {dialect.records_version})"
     match message:

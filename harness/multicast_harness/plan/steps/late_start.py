@@ -45,7 +45,7 @@ def starting_steps(
     """
     if not names.starts:
         return
-    places = _places(written, names)
+    places = _start_locations(written, names)
     bonds = {bond.host: bond for bond in network.bonds}
     joined = {
         (host, stream.name): None
@@ -78,7 +78,7 @@ def _step(at_s: float, **action: Any) -> Step:
     return Step.model_construct(at=Moment(offset_s=at_s), **action)
 
 
-def _places(written: Network, names: Names) -> dict[str, Loc]:
+def _start_locations(written: Network, names: Names) -> dict[str, Loc]:
     found: dict[str, Loc] = {}
     for section, devices in (("nodes", written.nodes), ("routers", written.routers)):
         for name in devices:
@@ -95,7 +95,7 @@ def asleep(network: PlannedNetwork, names: Names) -> PlannedNetwork:
     bonds = tuple(_without_links(bond, names.starts.get(bond.host)) for bond in network.bonds)
     bonded = {bond.host for bond in bonds}
     hosts = tuple(
-        _asleep(host, names.starts.get(host.name), bonded=host.name in bonded) for host in network.hosts
+        _before_start(host, names.starts.get(host.name), bonded=host.name in bonded) for host in network.hosts
     )
     unplugged = frozenset(
         (
@@ -119,11 +119,11 @@ def _without_links(bond: PlannedBond, starts_s: float | None) -> PlannedBond:
     return replace(bond, links=tuple(replace(link, up=False, blocked=False) for link in bond.links))
 
 
-def _asleep(host: PlanHost, starts_s: float | None, *, bonded: bool) -> PlanHost:
+def _before_start(host: PlanHost, starts_s: float | None, *, bonded: bool) -> PlanHost:
     """Return the host's state before it starts. If it has a bond, the bond is disconnected instead."""
     if starts_s is None:
         return host
-    querier = host.querier.each(lambda one: replace(one, on=False))
+    querier = host.querier.each(lambda initial: replace(initial, on=False))
     return replace(
         host, up=host.up and (bonded or starts_s <= LINK_FIRST_S), starts_s=starts_s, querier=querier
     )

@@ -18,7 +18,7 @@ class IdleSteps:
 
     def __init__(self, network: PlannedNetwork) -> None:
         self._found: list[PlanWarning] = []
-        self._busy: set[Loc] = set()
+        self._effective: set[Loc] = set()
         """The steps that had an effect in at least one VLAN of a switch."""
         self._network = network
 
@@ -41,7 +41,7 @@ class IdleSteps:
     @property
     def warnings(self) -> tuple[PlanWarning, ...]:
         """A warning for each step that has no effect."""
-        return tuple((loc, text) for loc, text in self._found if loc not in self._busy)
+        return tuple((loc, text) for loc, text in self._found if loc not in self._effective)
 
     def querier(self, name: str, dialect: Dialect, loc: Loc, *, on: bool, switch: bool | None) -> None:
         """Record that a querier starts or stops.
@@ -51,19 +51,21 @@ class IdleSteps:
         key = (name, dialect)
         ran = self._runs.get(key) if switch is None else switch
         if ran is on:
-            what = "MLD querier" if dialect is Dialect.MLD else "querier"
-            self._found.append((loc, _nothing(f"the {what} of {name}", "on" if on else "off")))
+            label = "MLD querier" if dialect is Dialect.MLD else "querier"
+            self._found.append((loc, _no_effect_message(f"the {label} of {name}", "on" if on else "off")))
         else:
-            self._busy.add(loc)
+            self._effective.add(loc)
         self._runs[key] = on
 
     def cable(self, lanes: Iterable[Cable], loc: Loc, *, up: bool) -> None:
         """Record that a link goes up or down in all of its VLANs."""
         found = tuple(lanes)
         if all(self._plugged.get(frozenset(lane)) is up for lane in found):
-            self._found.append((loc, _nothing(f"the link {cable_words(found)}", "up" if up else "down")))
+            self._found.append(
+                (loc, _no_effect_message(f"the link {cable_words(found)}", "up" if up else "down"))
+            )
         self._plugged.update((frozenset(lane), up) for lane in found)
 
 
-def _nothing(what: str, state: str) -> str:
-    return f"this step has no effect: {what} is already {state} at that time"
+def _no_effect_message(subject: str, state: str) -> str:
+    return f"this step has no effect: {subject} is already {state} at that time"

@@ -53,10 +53,10 @@ class SwitchSteps:
         return tuple(change for change in changes if change is not None)
 
     def _querier(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> Change | None:
-        what, key = _QUERIERS[dialect]
+        label, key = _QUERIERS[dialect]
         if any(host.name == name and dialect not in host.querier for host in self._network.hosts):
             self._mistakes.add(
-                loc, f'{name} has no {what}; add "{key}: off" to define one that is initially stopped'
+                loc, f'{name} has no {label}; add "{key}: off" to define one that is initially stopped'
             )
             return None
         before = self._configured.get(name, NEITHER).get(dialect)
@@ -77,7 +77,7 @@ class SwitchSteps:
             self._configure(name, before.with_querier(on))
         return Change(
             kind=ActionKind.START_QUERIER if on else ActionKind.STOP_QUERIER,
-            text=f"{name}: {what} {'on' if on else 'off'}",
+            text=f"{name}: {label} {'on' if on else 'off'}",
             target=name,
             configured=self._configured.get(name, NEITHER),
             dialect=dialect,
@@ -133,13 +133,13 @@ class SwitchSteps:
         self._configure(name, after, settings.source_filtering)
         if settings.mld is not None:
             words.append(self._set_mld(switch, among, settings.mld, (*loc, "mld")))
-        said = ", ".join(one for one in words if one)
-        if not said:
+        description = ", ".join(part for part in words if part)
+        if not description:
             self._mistakes.add(loc, f"this step specifies no settings for {settings.switch}")
             return None
         return Change(
             kind=ActionKind.CONFIGURE,
-            text=f"{name}: {said}",
+            text=f"{name}: {description}",
             target=name,
             configured=self._configured[name],
         )

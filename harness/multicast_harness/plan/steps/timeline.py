@@ -81,7 +81,7 @@ class Timeline:
         for at_s, loc, step in sorted(timed, key=lambda entry: entry[0]):
             if self._tree is not None:
                 actions.extend(self._tree.until(at_s))
-            actions.extend(self._by_bonds(at_s, variant))
+            actions.extend(self._aggregate_actions(at_s, variant))
             for done, after_s in self._timed(step, at_s, end_s, loc):
                 action = Action(
                     at_s=round(at_s + after_s, 9),
@@ -100,12 +100,12 @@ class Timeline:
                 actions.extend(self._with_tree(action))
         if self._tree is not None:
             actions.extend(self._tree.until())
-        actions.extend(self._by_bonds(math.inf, variant))
+        actions.extend(self._aggregate_actions(math.inf, variant))
         actions.extend(bond_actions(self._network.bonds, self._network.hosts, tuple(actions)))
         in_time = (action for action in actions if end_s is None or action.at_s <= end_s)
         return tuple(sorted(in_time, key=lambda action: action.at_s))
 
-    def _by_bonds(self, at_s: float, variant: LoadedVariant) -> Iterator[Action]:
+    def _aggregate_actions(self, at_s: float, variant: LoadedVariant) -> Iterator[Action]:
         """Yield the actions with which aggregates react to failed or recovered member links by ``at_s``."""
         for moment_s, loc, done in self._cables.until(at_s):
             line = variant.where(loc).line
@@ -116,7 +116,7 @@ class Timeline:
     ) -> Iterator[tuple[Change, float]]:
         """Yield the changes that a step makes, each with its offset in seconds from the step."""
         for done in self._changes(step, at_s, loc):
-            for after_s in self._moments_of(done, at_s, end_s, (*loc, step.action)):
+            for after_s in self._checked_offsets(done, at_s, end_s, (*loc, step.action)):
                 yield done, after_s
 
     def _with_tree(self, action: Action) -> tuple[Action, ...]:
@@ -163,7 +163,9 @@ class Timeline:
                 kind, targets = ActionKind.RESTART_NODE, names.interfaces_of(name) if known else ()
         return tuple(Change(kind=kind, text=f"restart {target}", target=target) for target in targets)
 
-    def _moments_of(self, change: Change, at_s: float, end_s: float | None, loc: Loc) -> tuple[float, ...]:
+    def _checked_offsets(
+        self, change: Change, at_s: float, end_s: float | None, loc: Loc
+    ) -> tuple[float, ...]:
         """Return a change's offsets from its step, and check that the last is within the scenario."""
         last_s = round(at_s + change.after_s[-1], 9)
         if end_s is not None and at_s <= end_s < last_s:
@@ -199,11 +201,13 @@ class Timeline:
         entries = {(node, stream.number) for stream in streams}
         (self.joiners if joins else self.leavers).update(entries)
         (self._members.update if joins else self._members.difference_update)(entries)
-        what = f"{node} {'joins' if joins else 'leaves'} {membership.stream}"
+        description = f"{node} {'joins' if joins else 'leaves'} {membership.stream}"
         return tuple(
             Change(
                 kind=ActionKind.JOIN if joins else ActionKind.LEAVE,
-                text=what if len({stream.group for stream in streams}) == 1 else f"{what} ({stream.group})",
+                text=description
+                if len({stream.group for stream in streams}) == 1
+                else f"{description} ({stream.group})",
                 target=node,
                 stream=stream.number,
             )

@@ -36,7 +36,7 @@ class TreeActions:
         plugged = [number for number, link in enumerate(links) if link.up or link.blocked]
         self._tree = SpanningTree(switches, joined, plugged, settings)
         self._cables = tuple(link_cable(link) for link in links)
-        self._takes = seconds(settings.change_over_s)
+        self._convergence_time = seconds(settings.change_over_s)
 
     def switch(self, ends: tuple[End, ...], *, up: bool, at_s: float, line: int) -> Switched:
         """Bring the links with these ends up or down. Host links do not affect the tree."""
@@ -52,12 +52,12 @@ class TreeActions:
         if up and not acts:
             waits = any(self._tree.waits(link) for link in links)
             words = (
-                f" (spanning tree: starts forwarding in {self._takes})"
+                f" (spanning tree: starts forwarding in {self._convergence_time})"
                 if waits
                 else " (blocked by the spanning tree)"
             )
         follows = tuple(
-            action for change in changes if change.link not in links for action in self._of(change)
+            action for change in changes if change.link not in links for action in self._actions_for(change)
         )
         return Switched(
             ends=tuple(end for link in acts for end in self._cables[link]), words=words, follows=follows
@@ -66,9 +66,9 @@ class TreeActions:
     def until(self, at_s: float = math.inf) -> Iterator[Action]:
         """Yield the spanning tree actions that are due by ``at_s``."""
         for change in self._tree.until(at_s):
-            yield from self._of(change)
+            yield from self._actions_for(change)
 
-    def _of(self, change: Change) -> Iterator[Action]:
+    def _actions_for(self, change: Change) -> Iterator[Action]:
         if change.link is None:
             for switch in change.switches:
                 yield Action(

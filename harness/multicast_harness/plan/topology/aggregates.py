@@ -71,9 +71,11 @@ class Aggregates:
     """Tracks the state of aggregates along a timeline. Calls must be made in chronological order."""
 
     def __init__(self, found: Iterable[Aggregate]) -> None:
-        self._found: Mapping[str, Aggregate] = {one.host: one for one in found}
-        self._by_end = {end: one for one in self._found.values() for end in one.ends}
-        self._states = {one.host: _State(list(one.written.interfaces)) for one in self._found.values()}
+        self._found: Mapping[str, Aggregate] = {aggregate.host: aggregate for aggregate in found}
+        self._by_end = {end: aggregate for aggregate in self._found.values() for end in aggregate.ends}
+        self._states = {
+            aggregate.host: _State(list(aggregate.written.interfaces)) for aggregate in self._found.values()
+        }
         self._due: dict[tuple[str, str], tuple[float, bool, str, Loc]] = {}
         """Pending transitions by (host, member link): time, new state, reason and location."""
 
@@ -118,22 +120,22 @@ class Aggregates:
         down = member.cable in self._states[member.aggregate.host].down
         lacp = written.mode is BondMode.LACP
         if down and written.miimon:
-            self._plan(member, at_s + written.miimon, "the link is down", loc, carries=False)
+            self._schedule(member, at_s + written.miimon, "the link is down", loc, carries=False)
         elif (down or mute) and lacp:
             after_s = LOST_WITHIN_S[written.lacp_rate]
-            self._plan(
+            self._schedule(
                 member, at_s + after_s, f"no LACPDU received for {seconds(after_s)}", loc, carries=False
             )
         elif not down and not mute:
             waits_s = WAIT_WHILE_S if lacp else written.miimon
-            self._plan(member, at_s + waits_s, "the link has recovered", loc, carries=True)
+            self._schedule(member, at_s + waits_s, "the link has recovered", loc, carries=True)
 
     def set_link(self, member: Member, *, up: bool) -> None:
         """Record that a member link has gone down or come up."""
         down = self._states[member.aggregate.host].down
         (down.discard if up else down.add)(member.cable)
 
-    def _plan(self, member: Member, due_s: float, why: str, loc: Loc, *, carries: bool) -> None:
+    def _schedule(self, member: Member, due_s: float, why: str, loc: Loc, *, carries: bool) -> None:
         """Schedule a member link to become active or inactive, replacing any pending transition."""
         key = member.aggregate.host, member.cable
         before = self._due.pop(key, None)
@@ -145,19 +147,19 @@ class Aggregates:
 
     def until(self, at_s: float) -> Iterator[Turn]:
         """Apply and yield the transitions that are due by ``at_s``, in chronological order."""
-        while due := [(one[0], key) for key, one in self._due.items() if one[0] <= at_s]:
+        while due := [(pending[0], key) for key, pending in self._due.items() if pending[0] <= at_s]:
             _, (host, cable) = min(due)
-            yield from self._turn(self._found[host], cable)
+            yield from self._apply_transition(self._found[host], cable)
 
-    def _turn(self, aggregate: Aggregate, cable: str) -> Iterator[Turn]:
+    def _apply_transition(self, aggregate: Aggregate, cable: str) -> Iterator[Turn]:
         state = self._states[aggregate.host]
         due_s, carries, why, loc = self._due.pop((aggregate.host, cable))
         if not carries and state.carrying == [cable]:
             return  # the last link stays active even though it has failed
         state.carrying = [
-            one
-            for one in aggregate.written.interfaces
-            if (carries if one == cable else one in state.carrying)
+            interface
+            for interface in aggregate.written.interfaces
+            if (carries if interface == cable else interface in state.carrying)
         ]
         does = "rejoins the bond" if carries else "is removed from the bond"
         yield Turn(at_s=due_s, aggregate=aggregate, text=f"{aggregate.host}:{cable} {does}: {why}", loc=loc)

@@ -24,7 +24,7 @@ from multicast_harness.scenario.source.duration import text as seconds
 
 HOST_PORT = "bond0"
 """The bond port that faces the node. This is the interface that the node's programs see."""
-_FIRST_OF_BRIDGES = 5_000_000
+_BRIDGE_NUMBER_OFFSET = 5_000_000
 """The offset added to bridge numbers in bond MAC addresses. It is greater than any node number."""
 
 
@@ -91,7 +91,11 @@ def bond_requests(
                 found.append(request)
     if len(found) != len(bond.on):
         return ()
-    return tuple(one for one in found if not bond.is_one_port or one.wanted is not None or one is found[0])
+    return tuple(
+        request
+        for request in found
+        if not bond.is_one_port or request.wanted is not None or request is found[0]
+    )
 
 
 def planned_bond(
@@ -111,7 +115,7 @@ def planned_bond(
         return None
     ends = [(interface, places[f"{name}:{interface}"]) for interface in bond.interfaces]
     stem = places.get(name)
-    number = device.number if stem is None else _FIRST_OF_BRIDGES + device.number
+    number = device.number if stem is None else _BRIDGE_NUMBER_OFFSET + device.number
     device = replace(device, number=number)
     kind = PeerKind.NODE if stem is None else PeerKind.SWITCH
     ports = [_port(device, 0, HOST_PORT, stem or (device.name, "eth0"), kind)]

@@ -18,7 +18,7 @@ Place = tuple[str, int | None]
 """A switch (sw1) or one of its VLANs (sw1.20), and the port number if the file specifies one."""
 
 _PORT = re.compile(r"p([1-9][0-9]{0,3})")
-_MOST_PORTS = 9999
+_MAX_PORTS = 9999
 """A port's MAC address has room for a four-digit port number."""
 
 
@@ -95,10 +95,10 @@ def number_ports(requests: tuple[PortRequest, ...], mistakes: Mistakes) -> tuple
             number += 1
         following[request.switch] = number + 1
         numbers.append(number)
-    for switch in [switch for switch, number in following.items() if number > _MOST_PORTS + 1]:
+    for switch in [switch for switch, number in following.items() if number > _MAX_PORTS + 1]:
         loc = next(request.loc for request in requests if request.switch == switch)
         ports = following[switch] - 1
-        mistakes.add(loc, f"{switch} has {ports} links, but a switch can have at most {_MOST_PORTS} ports")
+        mistakes.add(loc, f"{switch} has {ports} links, but a switch can have at most {_MAX_PORTS} ports")
     return tuple(numbers)
 
 

@@ -47,7 +47,7 @@ def attached(network: Network, names: Names) -> tuple[Attached, ...]:
                 own = {key: getattr(plugged, key) for key in (*Plugged.model_fields, "on")}
                 is_default = nic == nodes.default_nic
                 without = {} if is_default else {"querier": None, "mld_querier": None}
-                one = Attached(
+                interface = Attached(
                     name=name if is_default else interface_name(name, nic),
                     entry=nodes.model_copy(update={"nics": None, **own, **without}),
                     loc=(*loc, "nics", nic),
@@ -55,5 +55,5 @@ def attached(network: Network, names: Names) -> tuple[Attached, ...]:
                     interface=nic,
                     node="" if is_default else name,
                 )
-                (first if is_default else others).append(one)
+                (first if is_default else others).append(interface)
     return (*first, *others)

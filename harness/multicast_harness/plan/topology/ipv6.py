@@ -41,10 +41,10 @@ def has_ipv6(scenario: Scenario) -> bool:
         any(version_of(traffic) == 6 for traffic in scenario.traffic.values())
         or any(_sets_mld(switch) for switch in (*network.switches.values(), *network.bridges.values()))
         or any(vxlan.group.version == 6 for vxlan in network.vxlans.values())
-        or any(_of_ipv6(nodes) for nodes in network.nodes.values())
-        or any(one.entry.address6 or one.entry.mld_querier for one in attached_routers(network))
-        or any(_of_mld(step) for step in scenario.timeline)
-        or any(_about_mld(one) for one in scenario.expect)
+        or any(_node_uses_ipv6(nodes) for nodes in network.nodes.values())
+        or any(router.entry.address6 or router.entry.mld_querier for router in attached_routers(network))
+        or any(_step_uses_mld(step) for step in scenario.timeline)
+        or any(_expectation_uses_mld(expectation) for expectation in scenario.expect)
     )
 
 
@@ -52,19 +52,19 @@ def _sets_mld(switch: Switch) -> bool:
     return bool(switch.mld or any(vlan.mld for vlan in (switch.vlans or {}).values()))
 
 
-def _of_ipv6(nodes: Nodes) -> bool:
+def _node_uses_ipv6(nodes: Nodes) -> bool:
     to = None if nodes.host is None else nodes.host.reports_to
     own = nodes.host is not None and (nodes.host.mld_version or (to is not None and to.version == 6))
     own = own or any(nic.address6 for nic in (nodes.nics or {}).values())
     return bool(nodes.address6 or nodes.mld_version or nodes.mld_querier is not None or own)
 
 
-def _of_mld(step: Step) -> bool:
+def _step_uses_mld(step: Step) -> bool:
     forges = step.forge is not None and step.forge.packet.dialect is Dialect.MLD
     return bool(forges or step.start_mld_querier or step.stop_mld_querier or (step.set and step.set.mld))
 
 
-def _about_mld(expectation: Expectation) -> bool:
+def _expectation_uses_mld(expectation: Expectation) -> bool:
     match expectation:
         case SwitchState():
             return expectation.mld_querier is not None or expectation.mld_router_ports is not None
@@ -93,11 +93,11 @@ def with_ipv6(
     }
     switches = tuple(
         replace(
-            one,
-            behaviour=configured[one.name].each(lambda begins: begins.behaviour),
-            querier_ready=configured[one.name].each(lambda begins: begins.ready),
+            switch,
+            behaviour=configured[switch.name].each(lambda begins: begins.behaviour),
+            querier_ready=configured[switch.name].each(lambda begins: begins.ready),
         )
-        for one in planned.switches
+        for switch in planned.switches
     )
     return replace(planned, hosts=hosts, switches=switches, configured=configured)
 
@@ -106,7 +106,7 @@ def with_ipv6(
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Written:
+class _HostEntry:
     """A host's entry in the file, its location, and the host's position if the entry has a count."""
 
     entry: Nodes | Router
@@ -114,18 +114,19 @@ class _Written:
     index: int
 
 
-def _written(network: Network, names: Names) -> dict[str, _Written]:
+def _host_entries(network: Network, names: Names) -> dict[str, _HostEntry]:
     found = {
-        one.name: _Written(entry=one.entry, loc=one.loc, index=one.index) for one in attached(network, names)
+        interface.name: _HostEntry(entry=interface.entry, loc=interface.loc, index=interface.index)
+        for interface in attached(network, names)
     }
     for router in attached_routers(network):
-        found[router.name] = _Written(entry=router.entry, loc=router.loc, index=0)
+        found[router.name] = _HostEntry(entry=router.entry, loc=router.loc, index=0)
     return found
 
 
 def _check_mtus(hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: Mistakes) -> None:
     """Check that every host's MTU is large enough for IPv6, which is enabled on all hosts."""
-    written = _written(network, names)
+    written = _host_entries(network, names)
     small: dict[Loc, str] = {}
     for host in hosts:
         if host.mtu < SMALLEST_MTU:
@@ -142,12 +143,14 @@ def _check_mtus(hosts: tuple[PlanHost, ...], network: Network, names: Names, mis
 def _hosts(
     hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: Mistakes
 ) -> Iterable[PlanHost]:
-    written = _written(network, names)
+    written = _host_entries(network, names)
     for host in hosts:
         own = written[host.name]
         automatic = node6 if host.kind is PeerKind.NODE else router6
         first = own.entry.address6
-        address6 = automatic(network.subnet6, host.number) if first is None else _later(first, own.index)
+        address6 = (
+            automatic(network.subnet6, host.number) if first is None else _offset_address(first, own.index)
+        )
         addressed = replace(host, address6=address6, link_local=link_local(host.mac))
         if isinstance(own.entry, Nodes):
             if own.entry.mld_version is not None:
@@ -176,13 +179,13 @@ def _with_querier(
     return replace(host, querier=host.querier | {Dialect.MLD: own})
 
 
-def _later(address: IPv6Address, steps: int) -> IPv6Address:
+def _offset_address(address: IPv6Address, steps: int) -> IPv6Address:
     return IPv6Address(min(int(address) + steps, 2**128 - 1))
 
 
 def _check_addresses(hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: Mistakes) -> None:
     """Check that the addresses are unique and inside the subnet."""
-    written = _written(network, names)
+    written = _host_entries(network, names)
     holders: dict[IPv6Address, str] = {}
     for host in hosts:
         if host.address6 is None:
@@ -218,7 +221,7 @@ def _switches(
     for switch in planned.switches:
         profile = own[switch.profile] if is_file(switch.profile) else load(switch.profile)
         written = layers.get(switch.name, ())
-        filtering = [one.source_filtering for one, _ in written if one.source_filtering is not None]
+        filtering = [layer.source_filtering for layer, _ in written if layer.source_filtering is not None]
         configured: Configured | None = mld_as_shipped(
             profile,
             planned.configured[switch.name][Dialect.IGMP],
@@ -226,7 +229,7 @@ def _switches(
             root=planned.tree is not None and planned.tree.starts_at(switch.name),
             source_filtering=filtering[-1] if filtering else None,
         )
-        chassis = tuple(one for one in planned.switches if one.chassis == switch.chassis)
+        chassis = tuple(other for other in planned.switches if other.chassis == switch.chassis)
         for settings, loc in written:
             if configured is not None and settings.mld is not None:
                 among = (switch,) if loc[-2] == "vlans" else chassis
@@ -273,7 +276,7 @@ def change(
     before = len(mistakes)
     named = ports_named_in(
         switch.name if len(among) == 1 else switch.chassis,
-        tuple(port for one in among for port in one.ports),
+        tuple(port for vlan in among for port in vlan.ports),
         settings,
         loc,
         mistakes,

@@ -81,8 +81,8 @@ def impaired_at_start(
     mistakes: Mistakes,
 ) -> tuple[ImpairedEnd, ...]:
     """Return the initial impairments for each sending end. Errors are added to ``mistakes``."""
-    found = _Found(names, mistakes)
-    for loc, name, impair in _of_hosts(network):
+    found = _ImpairmentCollector(names, mistakes)
+    for loc, name, impair in _host_impairments(network):
         if impair:
             mine = set(names.several.get(name, (name,)))
             cables = [cable for cable in host_cables(hosts, bonds) if owner_of(cable[0].device) in mine]
@@ -95,7 +95,7 @@ def impaired_at_start(
     return found.ends()
 
 
-def _of_hosts(network: Network) -> Iterator[tuple[Loc, str, written.CableImpairments]]:
+def _host_impairments(network: Network) -> Iterator[tuple[Loc, str, written.CableImpairments]]:
     """Yield the impairments specified for each host entry, and for each interface of multihomed hosts."""
     for name, nodes in network.nodes.items():
         loc: Loc = ("network", "nodes", name)
@@ -109,7 +109,7 @@ def _of_hosts(network: Network) -> Iterator[tuple[Loc, str, written.CableImpairm
             yield (*loc, "nics", nic), interface_name(name, nic), connected.impair
 
 
-class _Found:
+class _ImpairmentCollector:
     """Collects impairments by link end."""
 
     def __init__(self, names: Names, mistakes: Mistakes) -> None:
@@ -124,10 +124,10 @@ class _Found:
         loc: Loc,
     ) -> None:
         several = isinstance(impair, tuple)
-        for index, one in enumerate(impair if isinstance(impair, tuple) else (impair,)):
+        for index, impairment in enumerate(impair if isinstance(impair, tuple) else (impair,)):
             here = (*loc, index) if several else loc
-            for end in self._senders(cables, one.from_, (*here, "from")):
-                self._ends.setdefault(end, []).append(resolve(one))
+            for end in self._senders(cables, impairment.from_, (*here, "from")):
+                self._ends.setdefault(end, []).append(resolve(impairment))
 
     def _senders(self, cables: Sequence[Cable], sender: str | None, loc: Loc) -> tuple[End, ...]:
         """Return the ends whose outgoing frames are affected: those of ``sender``, or both if it is None."""
@@ -151,7 +151,7 @@ class _Found:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Held:
+class _ActiveImpairment:
     """An active impairment. ``silence`` is true if a "restore" step ends it."""
 
     impairment: Impairment
@@ -164,8 +164,8 @@ class _Held:
     @property
     def is_mute(self) -> bool:
         """Whether all frames are dropped, including LACPDUs."""
-        one = self.impairment
-        return one.loss == 1 and one.kind is FrameKind.ALL and one.larger_than is None
+        impairment = self.impairment
+        return impairment.loss == 1 and impairment.kind is FrameKind.ALL and impairment.larger_than is None
 
     def is_ended_by(self, restored: Impairment, cable: str) -> bool:
         """Return whether restoring these frames ends this silence. Restoring all frames ends any silence."""
@@ -181,58 +181,64 @@ class Impairments:
 
     def __init__(self, start: Iterable[ImpairedEnd], aggregates: Aggregates) -> None:
         self._aggregates = aggregates
-        self._held: dict[End, tuple[_Held, ...]] = {
-            one.end: tuple(_Held(impairment=i, silence=False) for i in one.impairments) for one in start
+        self._held: dict[End, tuple[_ActiveImpairment, ...]] = {
+            initial.end: tuple(_ActiveImpairment(impairment=i, silence=False) for i in initial.impairments)
+            for initial in start
         }
-        self._holding = {one.end for one in start if any(i.holds_frames for i in one.impairments)}
+        self._holding = {initial.end for initial in start if any(i.holds_frames for i in initial.impairments)}
 
     def impair(self, ends: Iterable[End], impairment: Impairment, cable: str = "") -> tuple[ImpairedEnd, ...]:
         """Add an impairment to the given ends."""
-        return self._added(tuple(ends), _Held(impairment=impairment, silence=False, cable=cable))
+        return self._added(tuple(ends), _ActiveImpairment(impairment=impairment, silence=False, cable=cable))
 
     def silence(self, ends: Iterable[End], silence: Impairment, cable: str = "") -> tuple[ImpairedEnd, ...]:
         """Drop the selected frames until ``restore`` is called. Silencing them again has no effect."""
         ends = tuple(ends)
         self.restore(ends, silence, cable)
-        return self._added(ends, _Held(impairment=silence, silence=True, cable=cable))
+        return self._added(ends, _ActiveImpairment(impairment=silence, silence=True, cable=cable))
 
     def restore(self, ends: Iterable[End], silence: Impairment, cable: str = "") -> tuple[ImpairedEnd, ...]:
         """End the silence of the selected frames. Selecting all frames ends every silence."""
         return tuple(
-            self._now(
-                end, tuple(one for one in self._held.get(end, ()) if not one.is_ended_by(silence, cable))
+            self._set_state(
+                end,
+                tuple(active for active in self._held.get(end, ()) if not active.is_ended_by(silence, cable)),
             )
             for end in ends
         )
 
     def silent(self, ends: Iterable[End], silence: Impairment, cable: str = "") -> bool:
         """Return whether any of the ends has a silence that ``restore`` would end."""
-        return any(one.is_ended_by(silence, cable) for end in ends for one in self._held.get(end, ()))
+        return any(active.is_ended_by(silence, cable) for end in ends for active in self._held.get(end, ()))
 
     def mute(self, ends: Iterable[End], cable: str) -> bool:
         """Return whether a member link drops all frames at any of the ends."""
-        return any(one.is_mute and one.cable == cable for end in ends for one in self._held.get(end, ()))
+        return any(
+            active.is_mute and active.cable == cable for end in ends for active in self._held.get(end, ())
+        )
 
     def set_link(self, ends: Iterable[End], cable: str, *, up: bool) -> tuple[ImpairedEnd, ...]:
         """Bring a member link up or down. A link that is down drops all frames."""
         ends = tuple(ends)
-        gone = _Held(impairment=Impairment(loss=1.0), silence=False, cable=cable, unplugged=True)
+        gone = _ActiveImpairment(impairment=Impairment(loss=1.0), silence=False, cable=cable, unplugged=True)
         for end in ends:
-            self._held[end] = tuple(one for one in self._held.get(end, ()) if one != gone)
+            self._held[end] = tuple(active for active in self._held.get(end, ()) if active != gone)
         return self.again(ends) if up else self._added(ends, gone)
 
     def impaired(self, ends: Iterable[End], cable: str = "") -> bool:
         """Return whether any of the ends has an impairment."""
-        held = (one for end in ends for one in self._held.get(end, ()))
-        return any(cable in {"", one.cable} and not one.unplugged for one in held)
+        held = (active for end in ends for active in self._held.get(end, ()))
+        return any(cable in {"", active.cable} and not active.unplugged for active in held)
 
     def repair(self, ends: Iterable[End], cable: str = "") -> tuple[ImpairedEnd, ...]:
         """Remove all impairments."""
         return tuple(
-            self._now(
+            self._set_state(
                 end,
                 tuple(
-                    one for one in self._held.get(end, ()) if one.unplugged or cable not in {"", one.cable}
+                    active
+                    for active in self._held.get(end, ())
+                    if active.unplugged or cable not in {"", active.cable}
                 ),
             )
             for end in ends
@@ -240,31 +246,31 @@ class Impairments:
 
     def again(self, ends: Iterable[End]) -> tuple[ImpairedEnd, ...]:
         """Recompute the state of the ends after a bond's active links have changed."""
-        return tuple(self._now(end, self._held.get(end, ())) for end in ends)
+        return tuple(self._set_state(end, self._held.get(end, ())) for end in ends)
 
     def relayed(self, cables: Iterable[Cable]) -> tuple[Cable, ...]:
         """Return the links that at some point delay frames instead of only dropping them."""
         return tuple(cable for cable in cables if self._holding.intersection(cable))
 
-    def _added(self, ends: tuple[End, ...], new: _Held) -> tuple[ImpairedEnd, ...]:
+    def _added(self, ends: tuple[End, ...], new: _ActiveImpairment) -> tuple[ImpairedEnd, ...]:
         if new.cable or new.impairment.holds_frames:
             self._holding.update(ends)
-        return tuple(self._now(end, (*self._held.get(end, ()), new)) for end in ends)
+        return tuple(self._set_state(end, (*self._held.get(end, ()), new)) for end in ends)
 
-    def _now(self, end: End, held: tuple[_Held, ...]) -> ImpairedEnd:
+    def _set_state(self, end: End, held: tuple[_ActiveImpairment, ...]) -> ImpairedEnd:
         self._held[end] = held
-        return ImpairedEnd(end=end, impairments=tuple(self._seen(end, held)))
+        return ImpairedEnd(end=end, impairments=tuple(self._effective(end, held)))
 
-    def _seen(self, end: End, held: Iterable[_Held]) -> Iterator[Impairment]:
+    def _effective(self, end: End, held: Iterable[_ActiveImpairment]) -> Iterator[Impairment]:
         """Yield the effective impairments.
 
         Those of a member link apply to the frames it currently carries.
         """
-        for one in held:
-            if not one.cable:
-                yield one.impairment
-            elif (share := self._aggregates.share(end, one.cable)) is not None:
-                yield replace(one.impairment, cable=share)
+        for active in held:
+            if not active.cable:
+                yield active.impairment
+            elif (share := self._aggregates.share(end, active.cable)) is not None:
+                yield replace(active.impairment, cable=share)
 
 
 def flaps(step: Step, at_s: float) -> tuple[tuple[float, Step], ...]:

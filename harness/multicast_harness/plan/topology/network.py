@@ -326,7 +326,7 @@ def _switch(
         mac=device.mac,
         address=device.address,
         mtu=device.mtu,
-        behaviour=begins.each(lambda one: one.behaviour),
-        querier_ready=begins.each(lambda one: one.ready),
+        behaviour=begins.each(lambda configured: configured.behaviour),
+        querier_ready=begins.each(lambda configured: configured.ready),
         ports=ports,
     )

@@ -25,7 +25,7 @@ class NextHops:
             if host.forwards:
                 self._routers.setdefault(host.node or host.name, []).append(host)
         self._networks = _networks((host.switch for host in hosts), links) if self._routers else {}
-        self._ways: dict[str, dict[str, tuple[PlanHost, PlanHost]]] = {}
+        self._paths: dict[str, dict[str, tuple[PlanHost, PlanHost]]] = {}
 
     def __bool__(self) -> bool:
         """Return whether there are any routers."""
@@ -40,9 +40,9 @@ class NextHops:
         here, there = self._networks.get(switch), self._networks.get(target)
         if here is None or there is None or here == there:
             return None
-        if there not in self._ways:
-            self._ways[there] = self._towards(there)
-        return self._ways[there].get(here)
+        if there not in self._paths:
+            self._paths[there] = self._towards(there)
+        return self._paths[there].get(here)
 
     def neighbour(self, interface: PlanHost, target: PlanHost) -> PlanHost:
         """Return the next hop from ``interface`` to ``target``: the target itself or a router interface."""
@@ -54,11 +54,13 @@ class NextHops:
         waiting = [network]
         for here in waiting:
             for interfaces in self._routers.values():
-                out = next((one for one in interfaces if self._networks[one.switch] == here), None)
-                for heard in interfaces if out is not None else ():
-                    there = self._networks[heard.switch]
+                out = next(
+                    (interface for interface in interfaces if self._networks[interface.switch] == here), None
+                )
+                for ingress in interfaces if out is not None else ():
+                    there = self._networks[ingress.switch]
                     if out is not None and there != network and there not in found:
-                        found[there] = (heard, out)
+                        found[there] = (ingress, out)
                         waiting.append(there)
         return found
 
@@ -72,7 +74,7 @@ def _networks(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, s
     found: dict[str, str] = {}
     for switch in switches:
         if switch not in found:
-            found.update(dict.fromkeys(reached(switch, lambda one: joined.get(one, ())), switch))
+            found.update(dict.fromkeys(reached(switch, lambda name: joined.get(name, ())), switch))
     return found
 
 
@@ -134,19 +136,23 @@ class Routes:
     def _behind_routers(self, own: Sequence[PlanHost], known: set[Address]) -> Iterator[tuple[Address, str]]:
         """Yield a router's routes to hosts that are behind other routers."""
         for host in self._hosts:
-            found = [(one, self._next_hops.over(one.switch, host.switch)) for one in own]
-            ways = [(one, way) for one, way in found if way is not None]
+            found = [(interface, self._next_hops.over(interface.switch, host.switch)) for interface in own]
+            ways = [(interface, way) for interface, way in found if way is not None]
             # The path from one of the router's own networks may lead through the router itself, which then
             # gives the egress interface.
             by = next((way[1] for _, way in ways if way[0] in own), ways[0][0] if ways else None)
             if by is not None and by.node:
                 addresses = (host.address, host.address6)
-                yield from ((one, by.name) for one in addresses if one is not None and one not in known)
+                yield from (
+                    (address, by.name)
+                    for address in addresses
+                    if address is not None and address not in known
+                )
 
     def _addresses(self, network: Mapping[str, str]) -> Iterator[Address]:
         for host in self._hosts:
             if host.switch in network:
-                yield from (one for one in (host.address, host.address6) if one is not None)
+                yield from (address for address in (host.address, host.address6) if address is not None)
         for switch in self._switches:
             if switch.name in network:
                 yield switch.address

@@ -76,15 +76,15 @@ def _expanded(name: str, count: int | None) -> tuple[str, ...]:
     return (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
 
 
-def _later(address: IPv4Address, steps: int) -> IPv4Address:
+def _offset_address(address: IPv4Address, steps: int) -> IPv4Address:
     """Return ``address + steps``, clamped to the highest address."""
     return IPv4Address(min(int(address) + steps, 2**32 - 1))
 
 
 def _switches(network: Network, room: AddressPlan) -> tuple[tuple[Device, Switch], ...]:
     found: list[tuple[Device, Switch]] = []
-    written = [("switches", name, one) for name, one in network.switches.items()]
-    written += [("bridges", name, one) for name, one in network.bridges.items()]
+    written = [("switches", name, switch) for name, switch in network.switches.items()]
+    written += [("bridges", name, bridge) for name, bridge in network.bridges.items()]
     for section, written_name, switch in written:
         for index, name in enumerate(_expanded(written_name, switch.count)):
             for vlan in switch.vlans or (None,):
@@ -95,7 +95,7 @@ def _switches(network: Network, room: AddressPlan) -> tuple[tuple[Device, Switch
                     number=number,
                     loc=("network", section, written_name),
                     mac=addresses.switch_mac(number),
-                    address=room.switch(number) if own is None else _later(own, steps),
+                    address=room.switch(number) if own is None else _offset_address(own, steps),
                     mtu=switch.mtu or network.mtu,
                     vlan=vlan,
                 )
@@ -105,19 +105,19 @@ def _switches(network: Network, room: AddressPlan) -> tuple[tuple[Device, Switch
 
 def _nodes(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[Device, Nodes], ...]:
     found: list[tuple[Device, Nodes]] = []
-    for number, one in enumerate(attached(network, names), start=1):
-        written = one.entry.address
+    for number, interface in enumerate(attached(network, names), start=1):
+        written = interface.entry.address
         device = Device(
-            name=one.name,
+            name=interface.name,
             number=number,
-            loc=one.loc,
+            loc=interface.loc,
             mac=addresses.node_mac(number),
-            address=room.node(number) if written is None else _later(written, one.index),
-            mtu=one.entry.mtu or network.mtu,
-            interface=one.interface,
-            node=one.node,
+            address=room.node(number) if written is None else _offset_address(written, interface.index),
+            mtu=interface.entry.mtu or network.mtu,
+            interface=interface.interface,
+            node=interface.node,
         )
-        found.append((device, one.entry))
+        found.append((device, interface.entry))
     return tuple(found)
 
 
@@ -125,18 +125,18 @@ def _routers(network: Network, room: AddressPlan) -> tuple[tuple[Device, Router]
     return tuple(
         (
             Device(
-                name=one.name,
+                name=interface.name,
                 number=number,
-                loc=one.loc,
+                loc=interface.loc,
                 mac=addresses.router_mac(number),
-                address=one.entry.address or room.router(number),
-                mtu=one.entry.mtu or network.mtu,
-                interface=one.interface,
-                node=one.node,
+                address=interface.entry.address or room.router(number),
+                mtu=interface.entry.mtu or network.mtu,
+                interface=interface.interface,
+                node=interface.node,
             ),
-            one.entry,
+            interface.entry,
         )
-        for number, one in enumerate(attached_routers(network), start=1)
+        for number, interface in enumerate(attached_routers(network), start=1)
     )
 
 

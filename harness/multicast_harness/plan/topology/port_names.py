@@ -16,7 +16,7 @@ from multicast_harness.scenario.storm_control import EVERY_PORT
 from multicast_harness.scenario.switches import MldSettings
 
 
-def _called(switch: str, port: Port) -> set[str]:
+def _port_aliases(switch: str, port: Port) -> set[str]:
     """Return the names by which a file can refer to a port: p3, sw1:p3 or the neighbour's name."""
     owners = {switch, chassis_of(switch)}
     peers = {port.peer, chassis_of(port.peer), owner_of(port.peer)}
@@ -55,7 +55,9 @@ def ports_named_in(
             PortLimit(port=port, rate_per_s=rate)
             for name, rate in storm.items()
             for port in (
-                [one.name for one in ports] if name == EVERY_PORT else named((name,), "storm_control") or ()
+                [candidate.name for candidate in ports]
+                if name == EVERY_PORT
+                else named((name,), "storm_control") or ()
             )
         ),
         static_groups=None
@@ -112,7 +114,7 @@ def named_ports(
     found: dict[int, str] = {}
     for index, name in enumerate(written):
         meant = {name, *several.get(name, ())}
-        matching = [port for port in ports if meant & _called(switch, port)]
+        matching = [port for port in ports if meant & _port_aliases(switch, port)]
         if not matching and complete:
             there = ", ".join(f"{port.name} ({port.peer})" for port in ports[:12])
             mistakes.add(

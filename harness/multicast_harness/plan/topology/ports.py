@@ -33,8 +33,8 @@ def lay_cables(
         for request, number in zip(requests, numbers, strict=True)
     }
     mtus = {device.name: device.mtu for device, _ in devices.switches}
-    found = [planned_bond(one, node.bond, places, mtus, node.port_mtu) for one, node in devices.nodes]
-    found += [planned_bond(one, switch.bond, places, mtus) for one, switch in devices.switches]
+    found = [planned_bond(device, node.bond, places, mtus, node.port_mtu) for device, node in devices.nodes]
+    found += [planned_bond(device, switch.bond, places, mtus) for device, switch in devices.switches]
     bonds = tuple(bond for bond in found if bond is not None)
     places.update((bond.host, (bond.device.name, HOST_PORT)) for bond in bonds if bond.stem is None)
     return places, _links(links, requests, numbers, mtus), bonds
@@ -94,7 +94,7 @@ def _requests(
         for switch, wanted in read_end(router.on, names, loc, mistakes)[:1]:
             requests += _request(device, (switch, wanted, loc), router.vlan, names, mistakes)
     links = read_links(network.links, names, mistakes)
-    of_bridges, as_links = _of_bridges(devices, names, links, mistakes)
+    of_bridges, as_links = _bridge_bond_requests(devices, names, links, mistakes)
     requests += of_bridges
     links += as_links
     for link in links:
@@ -104,7 +104,7 @@ def _requests(
     return tuple(requests), links
 
 
-def _of_bridges(
+def _bridge_bond_requests(
     devices: NumberedDevices, names: Names, links: tuple[Link, ...], mistakes: Mistakes
 ) -> tuple[tuple[PortRequest, ...], tuple[Link, ...]]:
     """Return the port requests for bridges' bonds, and the bonds that both ends treat as a single link."""
@@ -124,7 +124,7 @@ def _of_bridges(
     for device, bond in bonds:
         cables = bond_requests(device, None, bond, names, taken, mistakes)
         if bond.is_one_port:
-            as_links += [_as_link(device, one) for one in cables[:1]]
+            as_links += [_as_link(device, request) for request in cables[:1]]
         elif cables:
             requests += (*cables, _to_bond(device))
     return tuple(requests), tuple(as_links)

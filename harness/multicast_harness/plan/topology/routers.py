@@ -49,14 +49,14 @@ def attached_routers(network: Network) -> tuple[AttachedRouter, ...]:
             own = {key: getattr(connected, key) for key in type(connected).model_fields}
             inherited = {key for key in ("querier", "mld_querier") if own[key] is None}
             changed = {key: value for key, value in own.items() if key not in inherited}
-            one = AttachedRouter(
+            interface = AttachedRouter(
                 name=name if index == 0 else interface_name(name, nic),
                 entry=router.model_copy(update={"nics": None, "routes": False, **changed}),
                 loc=(*loc, "nics", nic),
                 interface=nic,
                 node="" if index == 0 else name,
             )
-            (others if index else first).append(one)
+            (others if index else first).append(interface)
     return (*first, *others)
 
 
@@ -80,15 +80,17 @@ def plan_routes(
         }
         loc: Loc = ("network", "routers", name, "routes")
         written = (MulticastRoute(),) if router.routes is True else router.routes
-        for one in written:
+        for entry in written:
             planned = (
-                route for route in _resolved(one, names) if {route.came_in, route.goes_out} <= switches.keys()
+                route
+                for route in _resolved(entry, names)
+                if {route.came_in, route.goes_out} <= switches.keys()
             )
             found += ((route, loc) for route in planned)
     routes = tuple(route for route, _ in found)
     for route, loc in found:
-        if _comes_back(route, routes, switches, domains):
-            mistakes.add(loc, _circle(route, switches))
+        if _forms_loop(route, routes, switches, domains):
+            mistakes.add(loc, _loop_message(route, switches))
             break
     return routes
 
@@ -99,7 +101,9 @@ def _domains(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, fr
     for link in links:
         joined.setdefault(link.a[0], []).append(link.b[0])
         joined.setdefault(link.b[0], []).append(link.a[0])
-    return {one: frozenset(reached(one, lambda switch: joined.get(switch, ()))) for one in set(switches)}
+    return {
+        start: frozenset(reached(start, lambda switch: joined.get(switch, ()))) for start in set(switches)
+    }
 
 
 def _resolved(written: MulticastRoute, names: Mapping[str, str]) -> Iterator[PlanRoute]:
@@ -118,7 +122,7 @@ def _resolved(written: MulticastRoute, names: Mapping[str, str]) -> Iterator[Pla
                     )
 
 
-def _comes_back(
+def _forms_loop(
     start: PlanRoute,
     routes: Sequence[PlanRoute],
     switches: Mapping[str, str],
@@ -132,8 +136,8 @@ def _comes_back(
     seen, waiting = {start.goes_out}, [start.goes_out]
     for out in waiting:
         for route in routes:
-            heard = route.came_in != out and switches[route.came_in] in domains[switches[out]]
-            if not heard or not _takes_all(route, start):
+            is_reachable = route.came_in != out and switches[route.came_in] in domains[switches[out]]
+            if not is_reachable or not _covers(route, start):
                 continue
             if route.came_in == start.came_in:
                 return True
@@ -143,14 +147,14 @@ def _comes_back(
     return False
 
 
-def _takes_all(route: PlanRoute, other: PlanRoute) -> bool:
+def _covers(route: PlanRoute, other: PlanRoute) -> bool:
     """Return whether ``route`` covers every group of ``other``. Ranges are either disjoint or nested."""
     if other.first is None or other.last is None:
         return route.first is None
     return route.includes(other.first) and route.includes(other.last)
 
 
-def _circle(route: PlanRoute, switches: Mapping[str, str]) -> str:
+def _loop_message(route: PlanRoute, switches: Mapping[str, str]) -> str:
     return (
         f"the multicast routes form a loop: traffic routed from {switches[route.came_in]} to "
         f"{switches[route.goes_out]} returns to {switches[route.came_in]} by another path and circulates "

@@ -77,7 +77,7 @@ def one_domain(name: str, names: Names, loc: Loc, mistakes: Mistakes) -> str | N
     if len(found) == 1:
         return found[0]
     if found:
-        mistakes.add(loc, f"{listed(name, names)}, each with separate tables; specify {_either(found)}")
+        mistakes.add(loc, f"{listed(name, names)}, each with separate tables; specify {_join_with_or(found)}")
     return None
 
 
@@ -94,7 +94,7 @@ def tell_unknown(
         mistakes.add_unknown(loc, kind, name, known)
 
 
-def _either(found: tuple[str, ...]) -> str:
+def _join_with_or(found: tuple[str, ...]) -> str:
     return f"{', '.join(found[:-1])} or {found[-1]}"
 
 

@@ -23,7 +23,7 @@ from multicast_harness.scenario.switches import Switch
 from multicast_harness.scenario.vxlans import Vxlan
 
 _SMALLEST_MTU = 68
-_OF_SWITCHES = frozenset(
+_SWITCH_ACTIONS = frozenset(
     {
         ActionKind.CONFIGURE,
         ActionKind.START_QUERIER,
@@ -138,30 +138,30 @@ def memberships(vxlans: Iterable[PlanVxlan]) -> tuple[PlanStream, ...]:
     """Return the streams without senders that make the hypervisors members of their underlay groups."""
     return tuple(
         PlanStream(
-            name=one.name,
-            number=one.stream,
+            name=vxlan.name,
+            number=vxlan.stream,
             cast=Cast.MULTICAST,
-            group=one.group,
+            group=vxlan.group,
             port=PORT,
             source_specific=False,
             senders=(),
-            receivers=tuple(host for _, host in one.endpoints),
+            receivers=tuple(host for _, host in vxlan.endpoints),
             watchers=(),
             period_s=1.0,
-            size=HEADERS[one.group.version],
-            ttl=one.ttl,
+            size=HEADERS[vxlan.group.version],
+            ttl=vxlan.ttl,
             start_s=0.0,
             stop_s=0.0,
         )
-        for one in vxlans
+        for vxlan in vxlans
     )
 
 
 def check_steps(actions: Iterable[Action], vxlans: Iterable[PlanVxlan], mistakes: Mistakes) -> None:
     """Reject steps that treat a VXLAN as a switch, because a VXLAN has no settings or tables."""
-    names = {one.name for one in vxlans}
+    names = {vxlan.name for vxlan in vxlans}
     for action in actions:
-        if action.target in names and action.kind in _OF_SWITCHES:
+        if action.target in names and action.kind in _SWITCH_ACTIONS:
             message = (
                 f'cannot apply the step "{action.text}": {action.target} is a VXLAN, which has no settings '
                 "or tables"
@@ -171,5 +171,5 @@ def check_steps(actions: Iterable[Action], vxlans: Iterable[PlanVxlan], mistakes
 
 def named(switches: Iterable[PlanSwitch], vxlans: Iterable[PlanVxlan]) -> tuple[PlanSwitch, ...]:
     """Return the switches, with a descriptive title for those that represent an overlay."""
-    titles = {one.name: f"VXLAN {one.vni} over {one.group}" for one in vxlans}
-    return tuple(replace(one, title=titles.get(one.name, one.title)) for one in switches)
+    titles = {vxlan.name: f"VXLAN {vxlan.vni} over {vxlan.group}" for vxlan in vxlans}
+    return tuple(replace(switch, title=titles.get(switch.name, switch.title)) for switch in switches)

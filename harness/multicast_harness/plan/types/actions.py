@@ -88,6 +88,6 @@ class Action:
     @property
     def devices(self) -> tuple[str, ...]:
         """The switches and hosts that the action affects, without duplicates."""
-        ends = (*self.ends, *(one.end for one in self.impaired))
+        ends = (*self.ends, *(impaired.end for impaired in self.impaired))
         target = (self.target,) if self.target else ()
         return tuple(dict.fromkeys((*target, *(end.device for end in ends))))

@@ -20,7 +20,7 @@ from multicast_harness.scenario.profiles import DataPlane
 _LINK_SCOPE = 2
 """The link-local scope value of IPv6 multicast addresses (RFC 4291 section 2.7)."""
 
-_OF_ROUTERS = (solicited_node(IPv6Address("::")), IPv6Address("ff02::2"), IPv6Address("ff05::2"))
+_ROUTER_GROUPS = (solicited_node(IPv6Address("::")), IPv6Address("ff02::2"), IPv6Address("ff05::2"))
 
 
 class PeerKind(Enum):
@@ -154,14 +154,14 @@ class PlanHost:
         A router also joins the all-routers groups and the solicited-node group of its Subnet-Router anycast
         address (RFC 4291 section 2.8).
         """
-        addresses = [one for one in (self.link_local, self.address6) if one is not None]
-        of_routers = _OF_ROUTERS if self.forwards and addresses else ()
-        return (*dict.fromkeys(solicited_node(one) for one in addresses), *of_routers)
+        addresses = [address for address in (self.link_local, self.address6) if address is not None]
+        of_routers = _ROUTER_GROUPS if self.forwards and addresses else ()
+        return (*dict.fromkeys(solicited_node(address) for address in addresses), *of_routers)
 
     def address_for(self, group: Address) -> Address:
         """Return the source address for datagrams to a group (for IPv6, see RFC 6724 section 5, rule 2)."""
         if isinstance(group, IPv6Address) and group.packed[1] & 0x0F == _LINK_SCOPE:
-            return self._there(self.link_local)
+            return self._require_ipv6(self.link_local)
         return self.unicast_for(group)
 
     def unicast_for(self, group: Address) -> Address:
@@ -169,9 +169,9 @@ class PlanHost:
 
         Raises ValueError for an IPv6 group if the scenario does not use IPv6.
         """
-        return self.address if isinstance(group, IPv4Address) else self._there(self.address6)
+        return self.address if isinstance(group, IPv4Address) else self._require_ipv6(self.address6)
 
-    def _there(self, address: IPv6Address | None) -> IPv6Address:
+    def _require_ipv6(self, address: IPv6Address | None) -> IPv6Address:
         if address is None:
             msg = f"{self.name} has no IPv6 address"
             raise ValueError(msg)
@@ -218,4 +218,4 @@ class ImpairedEnd:
 
 def choose_cables(impaired: Iterable[ImpairedEnd]) -> bool:
     """Return whether any impairment targets a single member link, to which frames are assigned by hash."""
-    return any(impairment.cable is not None for one in impaired for impairment in one.impairments)
+    return any(impairment.cable is not None for end in impaired for impairment in end.impairments)

@@ -141,7 +141,7 @@ class Plan:
     def impaired_ever(self) -> Iterator[ImpairedEnd]:
         """All impairments, whether initial or set by an action."""
         yield from self.impaired
-        yield from (one for action in self.actions for one in action.impaired)
+        yield from (end for action in self.actions for end in action.impaired)
 
     @cached_property
     def nodes(self) -> tuple[PlanHost, ...]:
@@ -161,7 +161,9 @@ class Plan:
     @cached_property
     def asked_hosts(self) -> frozenset[str]:
         """The hosts whose received queries are recorded because an expectation refers to them."""
-        found = (one.hosts for one in self.expectations if isinstance(one, ExpectQueries))
+        found = (
+            expectation.hosts for expectation in self.expectations if isinstance(expectation, ExpectQueries)
+        )
         return frozenset(host for hosts in found for host in hosts)
 
     def links_of_bond(self, host: str) -> tuple[PlanLink, ...]:

@@ -53,6 +53,8 @@ def carriers(
             routers.setdefault(host.node or host.name, []).append(host.switch)
     for switches in routers.values():
         for switch in switches:
-            joined.setdefault(switch, []).extend(one for one in switches if one != switch)
-    starts = {hosts[host].switch for one in vxlans for _, host in one.endpoints}
-    return frozenset(name for start in starts for name in reached(start, lambda one: joined.get(one, ())))
+            joined.setdefault(switch, []).extend(other for other in switches if other != switch)
+    starts = {hosts[host].switch for vxlan in vxlans for _, host in vxlan.endpoints}
+    return frozenset(
+        name for start in starts for name in reached(start, lambda switch: joined.get(switch, ()))
+    )

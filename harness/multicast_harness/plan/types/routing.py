@@ -57,5 +57,7 @@ class Routing:
         """Return the egress interfaces for a datagram to ``group`` that arrives with the given TTL."""
         if ttl <= 1 or stays_on_link(group):
             return ()
-        passing = (one for one in self.at(interface) if ttl > one.ttl_threshold and one.includes(group))
-        return tuple(dict.fromkeys(one.goes_out for one in passing))
+        passing = (
+            route for route in self.at(interface) if ttl > route.ttl_threshold and route.includes(group)
+        )
+        return tuple(dict.fromkeys(route.goes_out for route in passing))

@@ -10,7 +10,7 @@ from multicast_harness.net.wire.membership import Address
 
 ROUNDING = 1e-6
 """The tolerance for floating-point rounding errors, as a fraction of a stream's period."""
-_HOPS_OF_UNICAST = 64
+_UNICAST_TTL = 64
 """The Linux default for unicast (net.ipv4.ip_default_ttl, net.ipv6.conf.all.hop_limit)."""
 
 
@@ -52,7 +52,7 @@ class PlanStream:
     @property
     def hops(self) -> int:
         """The TTL or hop limit of the datagrams. ``ttl`` applies only to multicast."""
-        return self.ttl if self.cast is Cast.MULTICAST else _HOPS_OF_UNICAST
+        return self.ttl if self.cast is Cast.MULTICAST else _UNICAST_TTL
 
     @property
     def stays_home(self) -> bool:

@@ -187,7 +187,7 @@ class PlanCorosync(PlanClusterNodes):
             f"netmtu {self.net_mtu}",
             *(() if self.times.token_s is None else (f"token {seconds(self.times.token_s)}",)),
             f"a message of {self.size} bytes every {seconds(self.message_s)}",
-            *(f"{host}: {_differences(self, one)}" for host, one in self.differing),
+            *(f"{host}: {_differences(self, config)}" for host, config in self.differing),
             *(f"{host} starts at {seconds(at_s)}" for host, at_s in self.starts),
         )
 

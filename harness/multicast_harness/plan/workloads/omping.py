@@ -18,9 +18,9 @@ if TYPE_CHECKING:
     from multicast_harness.plan.types.tool_use import Use
     from multicast_harness.scenario.tools import OmpingUse
 
-_ANSWER_SIZE = 69
+_REPLY_SIZE = 69
 """The size in bytes of a reply over IPv4, taken from a capture."""
-_WAIT_INTERVALS, _LEAST_WAIT_S = 3, 1.0
+_WAIT_INTERVALS, _MIN_WAIT_S = 3, 1.0
 """How long omping waits for peers that have not finished yet (its -w option)."""
 
 
@@ -82,7 +82,7 @@ class PlanOmping(PlanTool):
     @property
     def waits_s(self) -> float:
         """How long omping keeps replying to its peers after its last query."""
-        return max(_LEAST_WAIT_S, _WAIT_INTERVALS * self.period_s)
+        return max(_MIN_WAIT_S, _WAIT_INTERVALS * self.period_s)
 
     @property
     def heard_group(self) -> Address:
@@ -101,7 +101,7 @@ class PlanOmping(PlanTool):
             self,
             senders=self.hosts,
             port=self.port,
-            size=answer_size(_ANSWER_SIZE, self.version),
+            size=answer_size(_REPLY_SIZE, self.version),
             hops=self.hops,
             source_specific=self.mode is TransportMethod.SSM,
         )

@@ -13,7 +13,7 @@ from multicast_harness.net.protocols.probes import program
 from multicast_harness.plan.types.model import Cast, Plan, PlanStream
 from multicast_harness.plan.types.tools import PlanTool
 
-_LONGER6 = 12
+_IPV6_EXTRA_BYTES = 12
 """The extra bytes in an IPv6 reply, which contains longer addresses."""
 
 
@@ -70,4 +70,4 @@ def answer_streams(
 
 def answer_size(of_ipv4: int, version: int) -> int:
     """Return the size in bytes of a reply for an IP version, given its size over IPv4."""
-    return of_ipv4 + (_LONGER6 if version == 6 else 0)
+    return of_ipv4 + (_IPV6_EXTRA_BYTES if version == 6 else 0)

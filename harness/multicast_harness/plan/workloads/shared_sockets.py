@@ -22,8 +22,10 @@ def together(streams: Iterable[PlanStream]) -> dict[int, frozenset[int]]:
     for stream in streams:
         if stream.cast is Cast.MULTICAST and stream.group.version == 4:
             by_name.setdefault(stream.name, []).append(stream)
-    several = (alike for alike in by_name.values() if len({one.group for one in alike}) > 1)
-    return {one.number: frozenset(each.number for each in alike) for alike in several for one in alike}
+    several = (alike for alike in by_name.values() if len({member.group for member in alike}) > 1)
+    return {
+        member.number: frozenset(sibling.number for sibling in alike) for alike in several for member in alike
+    }
 
 
 def check_ports(
@@ -45,11 +47,11 @@ def check_ports(
         for host in limited
         if host in stream.receivers or (host, stream.number) in joiners
     }
-    told: set[str] = set()
+    reported: set[str] = set()
     for name, needs, port in _needed(streams, tools):
         host = limited.get(needs, needs)  # a node's interfaces share one port space
-        if (host, port) in taken and name not in told:
-            told.add(name)
+        if (host, port) in taken and name not in reported:
+            reported.add(name)
             message = (
                 f"port {port} on {host} is already used by the socket that the groups of "
                 f"{taken[host, port]} share; choose a different port"

@@ -23,7 +23,7 @@ HOPS = 64
 _PORT = 4321
 _PERIOD_S = 1.0
 """The request interval, which is fixed in ssmping and asmping 0.9.1."""
-_ANSWER_SIZE = 38
+_REPLY_SIZE = 38
 """The size in bytes of a reply over IPv4, taken from a capture."""
 
 
@@ -81,7 +81,7 @@ class SsmpingdClients(PlanTool):
             self,
             senders=(self.server,),
             port=_PORT,
-            size=max(self.size or 0, answer_size(_ANSWER_SIZE, self.version)),
+            size=max(self.size or 0, answer_size(_REPLY_SIZE, self.version)),
             hops=HOPS,
             source_specific=self.hears_server_alone,
         )

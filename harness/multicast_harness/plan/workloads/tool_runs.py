@@ -84,13 +84,13 @@ def _times(written: ToolUse, loc: Loc, moments: Moments, mistakes: Mistakes) -> 
 
 def _check_ports(tools: Iterable[PlanTool], speed: float, mistakes: Mistakes) -> None:
     """Check that no two programs on a host use the same port at the same time."""
-    for one, other in combinations(tools, 2):
-        apart = ended_by_s(one, speed) <= other.start_s or ended_by_s(other, speed) <= one.start_s
-        installed = Made.SYSTEM in {one.made, other.made}
-        if one.shares_ports_with(other) or apart or (one.version != other.version and not installed):
+    for tool, other in combinations(tools, 2):
+        apart = ended_by_s(tool, speed) <= other.start_s or ended_by_s(other, speed) <= tool.start_s
+        installed = Made.SYSTEM in {tool.made, other.made}
+        if tool.shares_ports_with(other) or apart or (tool.version != other.version and not installed):
             continue
-        both = sorted(set(one.ports) & set(other.ports))
+        both = sorted(set(tool.ports) & set(other.ports))
         if both:
             host, port = both[0]
-            message = f'port {port} on {host} is already used by "{one.name}", which may still be running'
+            message = f'port {port} on {host} is already used by "{tool.name}", which may still be running'
             mistakes.add(("traffic", other.name), message)

@@ -41,7 +41,7 @@ _HARMLESS = {
     "clusternode": {"nodeid", "weight"},
 }
 """Attributes that are local to a node, are compared between nodes, or tune something that is reported."""
-_ABOVE_THE_RING = _words(
+_SERVICE_ELEMENTS = _words(
     """
     fence unfence fencedevices fence_daemon fence_xvmd rm logging dlm gfs_controld group clvmd uidgid
     """
@@ -73,7 +73,7 @@ def _element_gaps(element: Element, path: str) -> Iterator[Gap]:
     seen: set[str] = set()
     for child in element.children:
         child_path, text = f"{path}/{child.name}", quote(child.name)
-        if child.name in _ABOVE_THE_RING:
+        if child.name in _SERVICE_ELEMENTS:
             continue
         if child.name in {"altname", "altmulticast"}:
             yield Gap(line=child.line, text=text, reason=SECOND_LINK)

@@ -27,7 +27,7 @@ from multicast_harness.scenario.cluster_config.model import (
 from multicast_harness.scenario.source.suggestions import closest
 
 _YES = frozenset({"yes", "on", "1", "true"})
-_DEEPEST = 50
+_MAX_DEPTH = 50
 """The maximum nesting depth of elements. A real cluster.conf needs a fifth of it."""
 _TOKEN_S = 10.0
 _RETRANSMITS = 20
@@ -78,9 +78,9 @@ def elements(text: str, file: Path) -> Element:
     def start(name: str, attributes: dict[str, str]) -> None:
         column = parser.CurrentColumnNumber + 1
         element = Element(name=name, attributes=attributes, line=parser.CurrentLineNumber, column=column)
-        if len(opened) > _DEEPEST:
+        if len(opened) > _MAX_DEPTH:
             message = (
-                f"elements are nested more than {_DEEPEST} levels deep; this is not a valid cluster.conf"
+                f"elements are nested more than {_MAX_DEPTH} levels deep; this is not a valid cluster.conf"
             )
             raise ScenarioError((Problem(file=file, line=element.line, column=column, message=message),))
         opened[-1].children.append(element)
@@ -118,7 +118,7 @@ class _Reader:
 
     def config(self, root: Element) -> ClusterConfig:
         if root.name != "cluster":
-            self._refuse(root, f"expected the root element <cluster>, got <{root.name}>")
+            self._add_error(root, f"expected the root element <cluster>, got <{root.name}>")
         self._look_for_unknown_attributes(root)
         nothing = Element(name="", attributes={}, line=root.line, column=root.column)
         cman = next(root.find("cman"), nothing)
@@ -129,16 +129,16 @@ class _Reader:
             program=Program.CMAN,
             name=root.attributes.get("name", ""),
             transport=self._transport(cman),
-            nodes=tuple(self._node(one) for one in root.find("clusternode")),
+            nodes=tuple(self._node(element) for element in root.find("clusternode")),
             group=self._group(multicast),
             broadcast=is_broadcast or cman.attributes.get("transport") == "udpb",
-            port=self._whole(cman, "port", 2, 65535) or PORT,
-            ttl=_or(self._whole(multicast, "ttl", 0, 255), 1),
-            net_mtu=self._whole(totem, "netmtu", 1, 65536),
+            port=self._integer(cman, "port", 2, 65535) or PORT,
+            ttl=_or_default(self._integer(multicast, "ttl", 0, 255), 1),
+            net_mtu=self._integer(totem, "netmtu", 1, 65536),
             times=self._times(totem),
-            expected_votes=self._whole(cman, "expected_votes", 1, 1 << 16),
+            expected_votes=self._integer(cman, "expected_votes", 1, 1 << 16),
             two_node=cman.attributes.get("two_node", "").lower() in _YES,
-            version=self._whole(root, "config_version", 0, 1 << 31),
+            version=self._integer(root, "config_version", 0, 1 << 31),
             remarks=tuple(self._remarks),
         )
 
@@ -146,18 +146,18 @@ class _Reader:
         written = cman.attributes.get("transport", "udp")
         known = {"udp": Transport.UDP, "udpb": Transport.UDP, "udpu": Transport.UDPU}
         if written.lower() not in known:
-            self._refuse(cman, f"transport: cman does not support {written!r}{closest(written, known)}")
+            self._add_error(cman, f"transport: cman does not support {written!r}{closest(written, known)}")
         return known.get(written.lower(), Transport.UDP)
 
     def _node(self, element: Element) -> ClusterNode:
         name = element.attributes.get("name", "")
         if not name:
-            self._refuse(element, "this clusternode element has no name attribute")
+            self._add_error(element, "this clusternode element has no name attribute")
         return ClusterNode(
             address=name,
             name=name,
-            node_id=self._whole(element, "nodeid", 1, (1 << 31) - 1),
-            votes=_or(self._whole(element, "votes", 0, 1 << 16), 1),
+            node_id=self._integer(element, "nodeid", 1, (1 << 31) - 1),
+            votes=_or_default(self._integer(element, "votes", 0, 1 << 16), 1),
         )
 
     def _group(self, multicast: Element) -> Address | None:
@@ -167,19 +167,19 @@ class _Reader:
         try:
             group = ip_address(written)
         except ValueError:
-            self._refuse(multicast, f"addr: {written!r} is not an IP address")
+            self._add_error(multicast, f"addr: {written!r} is not an IP address")
             return None
         if not group.is_multicast:
-            self._refuse(multicast, f"addr: {group} is not a multicast address")
+            self._add_error(multicast, f"addr: {group} is not a multicast address")
         return group
 
     def _times(self, totem: Element) -> Times:
         def seconds(key: str) -> float | None:
-            value = self._whole(totem, key, 1, 1 << 31)
+            value = self._integer(totem, key, 1, 1 << 31)
             return None if value is None else value / 1000
 
         def count(key: str) -> int | None:
-            return self._whole(totem, key, 1, 1 << 31)
+            return self._integer(totem, key, 1, 1 << 31)
 
         return Times(
             token_s=seconds("token") or _TOKEN_S,
@@ -210,18 +210,18 @@ class _Reader:
         for child in element.children:
             self._look_for_unknown_attributes(child)
 
-    def _whole(self, element: Element, key: str, least: int, most: int) -> int | None:
+    def _integer(self, element: Element, key: str, least: int, most: int) -> int | None:
         written = element.attributes.get(key)
         if written is None:
             return None
         if re.fullmatch(r"[0-9]{1,20}", written) and least <= int(written) <= most:
             return int(written)
-        self._refuse(element, f"{key}: expected a number from {least} to {most}, got {written!r}")
+        self._add_error(element, f"{key}: expected a number from {least} to {most}, got {written!r}")
         return None
 
-    def _refuse(self, at: Element, message: str) -> None:
+    def _add_error(self, at: Element, message: str) -> None:
         self.problems.append(Problem(file=self._file, line=at.line, column=at.column, message=message))
 
 
-def _or(value: int | None, default: int) -> int:
+def _or_default(value: int | None, default: int) -> int:
     return default if value is None else value

@@ -23,9 +23,9 @@ from multicast_harness.scenario.source.suggestions import closest
 
 _RING_ADDRESS = re.compile(r"ring[0-7]_addr")
 _YES = frozenset({"yes", "on", "1", "true"})
-_LEAST_MS = 30
+_MIN_TIMEOUT_MS = 30
 """Corosync rejects shorter timeouts."""
-_TOKENS_TO_LOSS = 4
+_DEFAULT_RETRANSMITS = 4
 
 
 def read(text: str, file: Path) -> ClusterConfig:
@@ -63,13 +63,13 @@ class _Reader:
         broadcast = self._is_on(interface, "broadcast")
         name = _text(totem, "cluster_name")
         if transport is Transport.UDP and group is None and not name and not broadcast:
-            self._refuse(
+            self._add_error(
                 totem,
                 "the udp transport has no multicast group; set mcastaddr, or set cluster_name so that "
                 "corosync can derive the group from it",
             )
         if broadcast and group is not None:
-            self._refuse(interface, "broadcast and mcastaddr are mutually exclusive")
+            self._add_error(interface, "broadcast and mcastaddr are mutually exclusive")
         return ClusterConfig(
             program=Program.COROSYNC,
             name=name,
@@ -77,13 +77,13 @@ class _Reader:
             nodes=nodes,
             group=group,
             broadcast=broadcast,
-            port=self._whole(interface, "mcastport", 1, 65535) or PORT,
-            ttl=_or(self._whole(interface, "ttl", 0, 255), 1),
-            net_mtu=self._whole(totem, "netmtu", 1, 65536),
+            port=self._integer(interface, "mcastport", 1, 65535) or PORT,
+            ttl=_or_default(self._integer(interface, "ttl", 0, 255), 1),
+            net_mtu=self._integer(totem, "netmtu", 1, 65536),
             times=times,
-            expected_votes=self._whole(quorum, "expected_votes", 1, 1 << 31),
+            expected_votes=self._integer(quorum, "expected_votes", 1, 1 << 31),
             two_node=self._is_on(quorum, "two_node"),
-            version=self._whole(totem, "config_version", 0, 1 << 64),
+            version=self._integer(totem, "config_version", 0, 1 << 64),
             remarks=tuple(self._remarks),
         )
 
@@ -99,21 +99,21 @@ class _Reader:
             merged.entries += section.entries
             merged.sections += section.sections
         if name == "totem" and not found:
-            self._refuse(merged, "the totem section is missing; this is not a valid corosync.conf")
+            self._add_error(merged, "the totem section is missing; this is not a valid corosync.conf")
         return merged
 
     def _first_interface(self, totem: Section) -> Section:
         """Return the interface section for ring 0, the only one that sends multicast with a single ring."""
         interfaces = list(totem.named("interface"))
-        for one in interfaces:
-            number = one.last("ringnumber") or one.last("linknumber")
+        for interface in interfaces:
+            number = interface.last("ringnumber") or interface.last("linknumber")
             if number is None or number.value == "0":
-                return one
+                return interface
         return Section(name="interface", line=totem.line, column=totem.column)
 
     def _look_for_unknown_keys(self) -> None:
         for entry in self._root.entries:
-            self._remark(entry, f"{entry.key} is outside any section, so corosync ignores it")
+            self._add_warning(entry, f"{entry.key} is outside any section, so corosync ignores it")
         for path, section in _walk(self._root):
             known = keys.COROSYNC.get(path)
             if known is None:
@@ -123,23 +123,28 @@ class _Reader:
                     continue
                 candidates = known | {"ring0_addr"} if path == "nodelist.node" else known
                 hint = closest(entry.key, candidates)
-                self._remark(entry, f"corosync ignores the unknown key {entry.key} in {path}{hint}")
+                self._add_warning(entry, f"corosync ignores the unknown key {entry.key} in {path}{hint}")
 
     # --- values -------------------------------------------------------------------------------------------
 
     def _transport(self, totem: Section) -> Transport:
         entry = totem.last("transport")
         if entry is None:
-            old = any(one.last("ringnumber") or one.last("mcastaddr") for one in totem.named("interface"))
-            written = {one.key for section in (totem, *totem.named("interface")) for one in section.entries}
+            old = any(
+                interface.last("ringnumber") or interface.last("mcastaddr")
+                for interface in totem.named("interface")
+            )
+            written = {
+                entry.key for section in (totem, *totem.named("interface")) for entry in section.entries
+            }
             return Transport.UDP if old and not written & keys.ONLY_KNET else Transport.KNET
         try:
             return Transport(entry.value.lower())
         except ValueError:
-            known = [one.value for one in Transport]
+            known = [transport.value for transport in Transport]
             listed = ", ".join(known)
             hint = closest(entry.value, known)
-            self._refuse(entry, f"unsupported transport {entry.value!r} (supported: {listed}){hint}")
+            self._add_error(entry, f"unsupported transport {entry.value!r} (supported: {listed}){hint}")
             return Transport.KNET
 
     def _group(self, interface: Section, transport: Transport) -> Address | None:
@@ -149,12 +154,12 @@ class _Reader:
         try:
             group = ip_address(entry.value)
         except ValueError:
-            self._refuse(entry, f"mcastaddr: {entry.value!r} is not an IP address")
+            self._add_error(entry, f"mcastaddr: {entry.value!r} is not an IP address")
             return None
         if not group.is_multicast:
-            self._refuse(entry, f"mcastaddr: {group} is not a multicast address")
+            self._add_error(entry, f"mcastaddr: {group} is not a multicast address")
         elif not transport.needs_multicast:
-            self._remark(
+            self._add_warning(
                 entry,
                 f"mcastaddr has no effect because the {transport.value} transport does not use multicast",
             )
@@ -162,16 +167,16 @@ class _Reader:
 
     def _nodes(self, totem: Section) -> Iterator[ClusterNode]:
         seen: dict[int, Entry] = {}
-        for section in (node for one in self._root.named("nodelist") for node in one.named("node")):
+        for section in (node for nodelist in self._root.named("nodelist") for node in nodelist.named("node")):
             address = section.last("ring0_addr")
             if address is None:
-                self._refuse(section, "this node has no ring0_addr")
+                self._add_error(section, "this node has no ring0_addr")
                 continue
-            number = self._whole(section, "nodeid", 1, (1 << 32) - 1)
+            number = self._integer(section, "nodeid", 1, (1 << 32) - 1)
             entry = section.last("nodeid")
             if number is not None and entry is not None:
                 if number in seen:
-                    self._refuse(
+                    self._add_error(
                         entry, f"nodeid {number} is already used by the node on line {seen[number].line}"
                     )
                 seen.setdefault(number, entry)
@@ -179,27 +184,27 @@ class _Reader:
                 address=address.value,
                 name=_text(section, "name"),
                 node_id=number,
-                votes=_or(self._whole(section, "quorum_votes", 0, 1 << 16), 1),
+                votes=_or_default(self._integer(section, "quorum_votes", 0, 1 << 16), 1),
             )
-        for one in totem.named("interface"):  # corosync 1.4 lists udpu nodes here
-            for member in one.named("member"):
+        for interface in totem.named("interface"):  # corosync 1.4 lists udpu nodes here
+            for member in interface.named("member"):
                 if (address := member.last("memberaddr")) is not None:
                     yield ClusterNode(address=address.value)
 
     def _times(self, totem: Section) -> Times:
-        def seconds(key: str, least_ms: int = _LEAST_MS) -> float | None:
-            value = self._whole(totem, key, least_ms, 1 << 31)
+        def seconds(key: str, least_ms: int = _MIN_TIMEOUT_MS) -> float | None:
+            value = self._integer(totem, key, least_ms, 1 << 31)
             return None if value is None else value / 1000
 
         def count(key: str) -> int | None:
-            return self._whole(totem, key, 1, 1 << 31)
+            return self._integer(totem, key, 1, 1 << 31)
 
         retransmits = count("token_retransmits_before_loss_const")
         token_s, retransmit_s = seconds("token"), seconds("token_retransmit")
         entry = totem.last("token")
-        least_s = _LEAST_MS / 1000 * ((retransmits or _TOKENS_TO_LOSS) + 0.2)
+        least_s = _MIN_TIMEOUT_MS / 1000 * ((retransmits or _DEFAULT_RETRANSMITS) + 0.2)
         if entry is not None and token_s is not None and retransmit_s is None and token_s < least_s:
-            self._refuse(
+            self._add_error(
                 entry,
                 "corosync rejects this token timeout as too short for the number of retransmits; use at "
                 f"least {least_s * 1000:.0f} ms",
@@ -220,30 +225,30 @@ class _Reader:
             max_messages=count("max_messages"),
         )
 
-    def _whole(self, section: Section, key: str, least: int, most: int) -> int | None:
+    def _integer(self, section: Section, key: str, least: int, most: int) -> int | None:
         entry = section.last(key)
         if entry is None:
             return None
         if re.fullmatch(r"[0-9]{1,20}", entry.value) and least <= int(entry.value) <= most:
             return int(entry.value)
-        self._refuse(entry, f"{key}: expected a number from {least} to {most}, got {entry.value!r}")
+        self._add_error(entry, f"{key}: expected a number from {least} to {most}, got {entry.value!r}")
         return None
 
     def _is_on(self, section: Section, key: str) -> bool:
         return _text(section, key).lower() in _YES
 
-    def _refuse(self, at: Entry | Section, message: str) -> None:
+    def _add_error(self, at: Entry | Section, message: str) -> None:
         self._problems.append(Problem(file=self._file, line=at.line, column=at.column, message=message))
 
-    def _remark(self, at: Entry, message: str) -> None:
+    def _add_warning(self, at: Entry, message: str) -> None:
         self._remarks.append(Problem(file=self._file, line=at.line, column=at.column, message=message))
 
 
 def _walk(section: Section, path: str = "") -> Iterator[tuple[str, Section]]:
-    for one in section.sections:
-        name = f"{path}.{one.name}" if path else one.name
-        yield name, one
-        yield from _walk(one, name)
+    for child in section.sections:
+        name = f"{path}.{child.name}" if path else child.name
+        yield name, child
+        yield from _walk(child, name)
 
 
 def _text(section: Section, key: str) -> str:
@@ -251,5 +256,5 @@ def _text(section: Section, key: str) -> str:
     return "" if entry is None else entry.value
 
 
-def _or(value: int | None, default: int) -> int:
+def _or_default(value: int | None, default: int) -> int:
     return default if value is None else value

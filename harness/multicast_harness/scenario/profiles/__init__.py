@@ -38,12 +38,12 @@ __all__ = [
     "renamed",
 ]
 
-_OF_LOADER = frozenset({"SUFFIX", "is_file", "load", "names", "read_profile"})
+_LAZY_NAMES = frozenset({"SUFFIX", "is_file", "load", "names", "read_profile"})
 
 
 def __getattr__(name: str) -> object:
     """Import the loader lazily, because a lab process uses the platform types but does not read profiles."""
-    if name not in _OF_LOADER:
+    if name not in _LAZY_NAMES:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     from multicast_harness.scenario.profiles import loader  # noqa: PLC0415
 

@@ -29,7 +29,7 @@ def heir(
     defaults = replace(base.querier_defaults, **querier)
     profile = replace(base, **own, querier_defaults=defaults, provenance=tuple(origins.values()))
     fixed = profile.fixed | {DERIVED[setting] for setting in written if setting in DERIVED}
-    before, after = (one.querier_config(address=_NO_ADDRESS, mac=b"") for one in (base, profile))
+    before, after = (source.querier_config(address=_NO_ADDRESS, mac=b"") for source in (base, profile))
     followed = adapted(before, after, fixed)
     return replace(
         profile,

@@ -12,14 +12,14 @@ from collections.abc import Mapping
 Version = tuple[int, int]
 
 _KERNEL = re.compile(r"linux-(\d+)\.(\d+)(?:[.-].*)?")
-_UP_TO: tuple[tuple[Version, str], ...] = (
+_PROFILES_BY_LAST_VERSION: tuple[tuple[Version, str], ...] = (
     ((3, 9), "linux-3.9"),
     ((4, 19), "linux-4.19"),
     ((4, 20), "linux-4.20"),
 )
 """Pairs of the last kernel version that a profile describes and the profile's name."""
-_LATER = "linux-bridge"
-_REPAIRED: Mapping[Version, str] = {
+_CURRENT_PROFILE = "linux-bridge"
+_BACKPORTS: Mapping[Version, str] = {
     (2, 6): "the RHEL 6 kernel 2.6.32-431.23.1 or later",
     (3, 10): "the 3.10.0 kernel of RHEL 7 and CentOS 7",
 }
@@ -46,12 +46,14 @@ def advice(name: str) -> str:
     if found is None:
         return ""
     version = int(found[1]), int(found[2])
-    if version in _REPAIRED:
+    if version in _BACKPORTS:
         return (
-            f"; use linux-4.19 for {_REPAIRED[version]}, which floods without a querier, or linux-3.9 for "
+            f"; use linux-4.19 for {_BACKPORTS[version]}, which floods without a querier, or linux-3.9 for "
             "other kernels of this version, which filter"
         )
-    profile = next((profile for last, profile in _UP_TO if version <= last), _LATER)
+    profile = next(
+        (profile for last, profile in _PROFILES_BY_LAST_VERSION if version <= last), _CURRENT_PROFILE
+    )
     return f"; for the bridge in Linux {version[0]}.{version[1]}, use {profile}"
 
 

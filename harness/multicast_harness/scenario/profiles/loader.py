@@ -48,10 +48,10 @@ SUFFIX = ".profile.yaml"
 MOST_GROUPS = 1_000_000
 """An upper bound that exceeds the table size of any switch."""
 
-_OWN_IS_EMULATED = "a custom profile must use the emulated data plane; "
-_GENUINE = {
-    DataPlane.LINUX_BRIDGE: _OWN_IS_EMULATED + "for the kernel bridge, use the profile linux-bridge",
-    DataPlane.OPENVSWITCH: _OWN_IS_EMULATED + "for the real Open vSwitch, use the profile ovs or ovs-strict",
+_MUST_BE_EMULATED = "a custom profile must use the emulated data plane; "
+_NATIVE_PLANE_ERRORS = {
+    DataPlane.LINUX_BRIDGE: _MUST_BE_EMULATED + "for the kernel bridge, use the profile linux-bridge",
+    DataPlane.OPENVSWITCH: _MUST_BE_EMULATED + "for the real Open vSwitch, use the profile ovs or ovs-strict",
 }
 
 _Choice = TypeVar("_Choice", bound=Enum)
@@ -59,7 +59,7 @@ Parse = Callable[[Scalar], object]
 """Converts a scalar to a value. Raises ValueError with a user-facing message."""
 
 
-def _words(scalar: Scalar) -> str:
+def _string(scalar: Scalar) -> str:
     if not isinstance(scalar.value, str) or not scalar.value.strip():
         raise ValueError("expected a non-empty string")
     return " ".join(scalar.value.split())
@@ -84,7 +84,7 @@ def _seconds(scalar: Scalar) -> float:
     return durations.parse(scalar.value)
 
 
-def _whole(lowest: int, highest: int) -> Parse:
+def _integer(lowest: int, highest: int) -> Parse:
     def parse(scalar: Scalar) -> int:
         value = scalar.value
         if isinstance(value, bool) or not isinstance(value, int) or not lowest <= value <= highest:
@@ -117,10 +117,10 @@ Table = dict[str, tuple[str, Parse | ListOf]]
 """Maps each key in the file to a field of Profile or QuerierDefaults, and its parser."""
 
 IDENTITY: Table = {
-    "name": ("name", _words),
-    "title": ("title", _words),
-    "vendor": ("vendor", _words),
-    "about": ("about", _words),
+    "name": ("name", _string),
+    "title": ("title", _string),
+    "vendor": ("vendor", _string),
+    "about": ("about", _string),
     "class": ("behaviour_class", _one_of(BehaviourClass)),
     "data_plane": ("data_plane", _one_of(DataPlane)),
     "habits": ("habits", _one_of(Habits)),
@@ -129,7 +129,7 @@ IDENTITY: Table = {
 SETTINGS: Table = {
     "snooping": ("snooping", on_off),
     "mld_snooping": ("mld_snooping", on_off),
-    "newest_version": ("newest_version", _whole(1, 3)),
+    "newest_version": ("newest_version", _integer(1, 3)),
     "querier": ("querier", on_off),
     "querier_needs_address": ("querier_needs_address", _true_false),
     "queries_from_zero": ("queries_from_zero", _true_false),
@@ -138,14 +138,14 @@ SETTINGS: Table = {
     "flood_until": ("flood_until", _one_of(FloodUntil)),
     "membership_interval": ("membership_interval_s", _seconds),
     "last_member_interval": ("last_member_interval_s", _seconds),
-    "last_member_count": ("last_member_count", _whole(0, 10)),
+    "last_member_count": ("last_member_count", _integer(0, 10)),
     "fast_leave": ("fast_leave", on_off),
     "lookup": ("lookup", _one_of(Lookup)),
     "source_filtering": ("source_filtering", on_off),
     "any_source_in_ssm": ("any_source_in_ssm", _true_false),
     "floods_link_groups": ("floods_link_groups", _true_false),
-    "most_groups": ("most_groups", _whole(0, MOST_GROUPS)),
-    "most_groups_per_port": ("most_groups_per_port", _whole(0, MOST_GROUPS)),
+    "most_groups": ("most_groups", _integer(0, MOST_GROUPS)),
+    "most_groups_per_port": ("most_groups_per_port", _integer(0, MOST_GROUPS)),
     "above_most_groups": ("above_most_groups", _one_of(GroupLimit)),
     "checks": ("checks", ListOf(_one_of(HeaderCheck))),
     "router_port_interval": ("router_port_interval_s", _seconds),
@@ -155,19 +155,19 @@ SETTINGS: Table = {
     "relay_records_to": ("relay_records_to", _one_of(RelayTo)),
     "report_suppression": ("report_suppression", on_off),
     "on_topology_change": ("on_topology_change", _one_of(TopologyChange)),
-    "topology_change_queries": ("topology_change_queries", _whole(1, 10)),
+    "topology_change_queries": ("topology_change_queries", _integer(1, 10)),
 }
 
 OPTIONAL = frozenset({"floods_link_groups", "newest_version", "queries_from_zero"})
 """The settings that a file may omit. They default to RFC 4541 behaviour."""
 
 QUERIER: Table = {
-    "version": ("version", _whole(1, 3)),
+    "version": ("version", _integer(1, 3)),
     "query_interval": ("query_interval_s", _seconds),
     "max_response": ("max_response_s", _seconds),
-    "robustness": ("robustness", _whole(1, 7)),
+    "robustness": ("robustness", _integer(1, 7)),
     "startup_interval": ("startup_interval_s", _seconds),
-    "startup_count": ("startup_count", _whole(0, 10)),
+    "startup_count": ("startup_count", _integer(0, 10)),
     "other_querier_interval": ("other_querier_interval_s", _seconds),
     "zero_address_wins": ("zero_address_wins", _true_false),
     "start_delay": ("start_delay_s", _seconds),
@@ -229,7 +229,9 @@ def _read(path: Path, heirs: tuple[Path, ...]) -> Profile:
         checker.complain(
             (root.get("name") or root).where, f'the profile name must match the file name; expected "{stem}"'
         )
-    if is_file(path.name) and (message := _GENUINE.get(identity.get("data_plane", DataPlane.EMULATED))):
+    if is_file(path.name) and (
+        message := _NATIVE_PLANE_ERRORS.get(identity.get("data_plane", DataPlane.EMULATED))
+    ):
         checker.complain((root.get("data_plane") or root).where, message)
     if not checker.problems:
         checker.refuse_idle_sources()
@@ -267,7 +269,7 @@ def _base_file(name: str, heirs: tuple[Path, ...]) -> Path:
     if is_file(name) and not file.is_file():
         message = f'the base profile file "{name}" does not exist'
         raise ValueError(message)
-    if file.resolve() in [each.resolve() for each in heirs]:
+    if file.resolve() in [path.resolve() for path in heirs]:
         message = f"circular profile inheritance: {' -> '.join(_name_of(link) for link in (*heirs, file))}"
         raise ValueError(message)
     return file
@@ -308,14 +310,14 @@ class _Checker:
         values = {
             attribute: self._parsed(mapping, key, parse)
             for key, (attribute, parse) in known.items()
-            if key == "name" or not self._left_out(mapping, key)
+            if key == "name" or not self._is_inherited(mapping, key)
         }
         return {attribute: value for attribute, value in values.items() if value is not None}
 
     def settings(self, mapping: Mapping, known: Table, prefix: str) -> dict[str, Any]:
         values: dict[str, Any] = {}
         for key, (attribute, parse) in known.items():
-            if self._left_out(mapping, key) or (prefix + key in OPTIONAL and mapping.get(key) is None):
+            if self._is_inherited(mapping, key) or (prefix + key in OPTIONAL and mapping.get(key) is None):
                 continue
             setting = self._mapping(mapping, key)
             if setting is None:
@@ -339,7 +341,7 @@ class _Checker:
         return values
 
     def querier(self, root: Mapping) -> dict[str, Any]:
-        if self._left_out(root, "querier_defaults"):
+        if self._is_inherited(root, "querier_defaults"):
             return {}
         mapping = self._mapping(root, "querier_defaults")
         if mapping is None:
@@ -347,17 +349,17 @@ class _Checker:
         self.only_keys(mapping, tuple(QUERIER))
         return self.settings(mapping, QUERIER, "querier_defaults.")
 
-    def _left_out(self, mapping: Mapping, key: str) -> bool:
+    def _is_inherited(self, mapping: Mapping, key: str) -> bool:
         """Return whether a key is omitted and its value is inherited."""
         return self.inherits and mapping.get(key) is None
 
     def read_sources(self, root: Mapping) -> None:
-        if self._left_out(root, "sources"):
+        if self._is_inherited(root, "sources"):
             return
         mapping = self._mapping(root, "sources")
         for key, _ in mapping.entries if mapping is not None else ():
             assert mapping is not None
-            self.sources[key.text] = (key, str(self._parsed(mapping, key.text, _words)))
+            self.sources[key.text] = (key, str(self._parsed(mapping, key.text, _string)))
 
     def refuse_idle_sources(self) -> None:
         for name, (key, _) in self.sources.items():
@@ -372,19 +374,21 @@ class _Checker:
         return self.sources[scalar.text][1]
 
     def _mapping(self, parent: Mapping, key: str) -> Mapping | None:
-        node = self._present(parent, key)
+        node = self._require(parent, key)
         if node is None or isinstance(node, Mapping):
             return node
         self.complain(node.where, f'"{key}" must be a mapping of keys to values')
         return None
 
     def _parsed(self, parent: Mapping, key: str, parse: Parse | ListOf) -> object:
-        node = self._present(parent, key)
+        node = self._require(parent, key)
         if node is None:
             return None
-        return self._list(node, key, parse.one) if isinstance(parse, ListOf) else self._one(node, key, parse)
+        return (
+            self._list(node, key, parse.one) if isinstance(parse, ListOf) else self._scalar(node, key, parse)
+        )
 
-    def _one(self, node: Node, key: str, parse: Parse) -> object:
+    def _scalar(self, node: Node, key: str, parse: Parse) -> object:
         if not isinstance(node, Scalar):
             self.complain(node.where, f'"{key}" must be a single value, not a list or mapping')
             return None
@@ -398,13 +402,13 @@ class _Checker:
         if not isinstance(node, Sequence):
             self.complain(node.where, f'"{key}" must be a list; use [] for an empty list')
             return None
-        found = tuple(self._one(item, key, parse) for item in node.items)
+        found = tuple(self._scalar(item, key, parse) for item in node.items)
         for index, (item, value) in enumerate(zip(node.items, found, strict=True)):
             if value is not None and value in found[:index]:
                 self.complain(item.where, "this item is listed twice")
         return found
 
-    def _present(self, parent: Mapping, key: str) -> Node | None:
+    def _require(self, parent: Mapping, key: str) -> Node | None:
         node = parent.get(key)
         if node is None:
             self.complain(parent.where, f'missing key "{key}"')

@@ -233,7 +233,7 @@ class Profile:
             case Enum():
                 return str(value.value)
             case tuple():
-                return tuple(str(one.value) for one in value)
+                return tuple(str(choice.value) for choice in value)
             case _:
                 return value
 

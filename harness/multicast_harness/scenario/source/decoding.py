@@ -20,16 +20,16 @@ _MARKS = (
 _SPACES = "\u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u202f\u205f\u3000"
 _HYPHENS = "\u2010\u2011"
 _INVISIBLE = "\u00ad\u200b\u2060\ufeff"
-_AS_TYPED = str.maketrans(
+_TO_ASCII = str.maketrans(
     {**dict.fromkeys(_SPACES, " "), **dict.fromkeys(_HYPHENS, "-"), **dict.fromkeys(_INVISIBLE)}
 )
 _BULLET = re.compile(r"^([ \t]*)[\u2013\u2014\u2022](?=[ \t]+\S)", re.MULTILINE)
 """Matches a dash or bullet in place of the hyphen that starts a YAML list item."""
-_REPLIED = re.compile(r"^>[> ]*", re.MULTILINE)
+_QUOTE_PREFIX = re.compile(r"^>[> ]*", re.MULTILINE)
 """Matches the quoting prefix of a line in an email reply."""
-_UNREPLIED = re.compile(r"^(?!>)[^\n]*\S", re.MULTILINE)
-_OPENED = re.compile(r"\A(\s*)(?:`{3,}|~{3,})[^\n`]*(?=\n)")
-_CLOSED = re.compile(r"(?<=\n)[ \t]*(?:`{3,}|~{3,})\s*\Z")
+_UNQUOTED_LINE = re.compile(r"^(?!>)[^\n]*\S", re.MULTILINE)
+_OPENING_FENCE = re.compile(r"\A(\s*)(?:`{3,}|~{3,})[^\n`]*(?=\n)")
+_CLOSING_FENCE = re.compile(r"(?<=\n)[ \t]*(?:`{3,}|~{3,})\s*\Z")
 _INDENTED = re.compile(r"^[ \t]+(?=[^\s])", re.MULTILINE)
 
 OPENING = frozenset("\u201c\u201e\u201f\u00ab")
@@ -65,16 +65,16 @@ def as_typed(text: str) -> str:
     because they may be intentional.
     """
     if not text.isascii():
-        text = _BULLET.sub(r"\1-", text.translate(_AS_TYPED))
-    if text.startswith(">") and _UNREPLIED.search(text) is None:
-        text = _REPLIED.sub(lambda signs: " " * len(signs[0]), text)
-    opened = _OPENED.match(text)
+        text = _BULLET.sub(r"\1-", text.translate(_TO_ASCII))
+    if text.startswith(">") and _UNQUOTED_LINE.search(text) is None:
+        text = _QUOTE_PREFIX.sub(lambda signs: " " * len(signs[0]), text)
+    opened = _OPENING_FENCE.match(text)
     if opened is not None:
-        text = _CLOSED.sub("", opened[1] + text[opened.end() :])
-    return _by_spaces(text) if "\t" in text else text
+        text = _CLOSING_FENCE.sub("", opened[1] + text[opened.end() :])
+    return _expand_indent_tabs(text) if "\t" in text else text
 
 
-def _by_spaces(text: str) -> str:
+def _expand_indent_tabs(text: str) -> str:
     """Replace each indenting tab with two spaces (the width of "- "), unless a line starts with a space."""
     if any(indent[0].startswith(" ") for indent in _INDENTED.finditer(text)):
         return text

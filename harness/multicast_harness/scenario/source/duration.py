@@ -12,7 +12,7 @@ import re
 LONGEST_S = 366 * 86400.0
 """One year. Anything longer is assumed to be a typo, as the longest default protocol timer is 260 s."""
 
-_WRITTEN = re.compile(r"(?P<number>[0-9]+(?:\.[0-9]+)?)(?P<unit>ms|s|m|h)")
+_DURATION = re.compile(r"(?P<number>[0-9]+(?:\.[0-9]+)?)(?P<unit>ms|s|m|h)")
 _NUMBER = re.compile(r"[0-9]+(?:\.[0-9]+)?")
 _SECONDS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 
@@ -21,16 +21,16 @@ def parse(value: object) -> float:
     """Parse a duration to seconds. Raises ValueError with a user-facing message."""
     text = str(value).strip()
     if isinstance(value, bool) or not isinstance(value, str | int | float):
-        raise ValueError(_refusal(value, "use a value such as 250ms, 4s, 2m or 1h"))
+        raise ValueError(_error_message(value, "use a value such as 250ms, 4s, 2m or 1h"))
     if text in {"0", "0.0"}:
         return 0.0
-    match = _WRITTEN.fullmatch(text)
+    match = _DURATION.fullmatch(text)
     if match is None:
-        raise ValueError(_refusal(text, _advice(text)))
+        raise ValueError(_error_message(text, _advice(text)))
     number, unit = float(match["number"]), match["unit"]
     seconds = number / 1000 if unit == "ms" else number * _SECONDS[unit]
     if seconds > LONGEST_S:
-        raise ValueError(_refusal(text, "the maximum is one year"))
+        raise ValueError(_error_message(text, "the maximum is one year"))
     return seconds
 
 
@@ -54,7 +54,7 @@ def _plain(number: float) -> str:
     return "0" if shown == "-0" else shown
 
 
-def _refusal(value: object, advice: str) -> str:
+def _error_message(value: object, advice: str) -> str:
     if not isinstance(value, str):
         return f'"{type(value).__name__}" is not a valid duration: {advice}'
     shown = f'"{value}"' if len(value) <= 40 else f"a string of {len(value)} characters"
@@ -67,6 +67,6 @@ def _advice(text: str) -> str:
     if _NUMBER.fullmatch(text):
         return f"the unit is missing; use {text[:20]}s for seconds (other units: ms, m, h)"
     joined = text.replace(" ", "")
-    if joined != text and _WRITTEN.fullmatch(joined):
+    if joined != text and _DURATION.fullmatch(joined):
         return f"use {joined[:20]} without the space"
     return "use a number followed by ms, s, m or h, such as 250ms, 4s, 2m or 1h"

@@ -126,7 +126,7 @@ def without(node: Node, path: AnySequence[str | int]) -> Node:
 
 
 @dataclass(frozen=True, slots=True)
-class _Reading:
+class _Match:
     """One interpretation of a location. ``rank`` is (position of the last match, number of matches)."""
 
     rank: tuple[int, int]
@@ -136,16 +136,16 @@ class _Reading:
 
 def _deepest(
     node: Node, place: FilePosition, loc: AnySequence[str | int], at: int, wants_key: bool
-) -> _Reading:
+) -> _Match:
     """Return the best interpretation of ``loc[at:]``."""
-    best = _Reading((at, 0), place)
+    best = _Match((at, 0), place)
     for index in range(at, len(loc)):
         step = _child(node, loc[index], wants_key)
         if step is not None:
             child, child_place = step
             below = _deepest(child, child_place, loc, index + 1, wants_key)
             last, matched = below.rank
-            found = _Reading((last, matched + 1), below.place, (loc[index], *below.path))
+            found = _Match((last, matched + 1), below.place, (loc[index], *below.path))
             best = max(best, found, key=lambda reading: reading.rank)
         if isinstance(loc[index], int):
             break  # an index is never a union tag, so it cannot be skipped

@@ -47,9 +47,9 @@ _NUMBERS: tuple[tuple[re.Pattern[str], Callable[[str], int | float]], ...] = (
 
 _UNPRINTABLE = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
-_NO_QUOTE = "is a typographic quote, which YAML does not recognise; use a straight quote"
+_TYPOGRAPHIC_QUOTE = "is a typographic quote, which YAML does not recognise; use a straight quote"
 
-_PLAIN_WORDS = {
+_SYNTAX_MESSAGES = {
     "mapping values are not allowed in this context": (
         'unexpected ":" or wrong indentation on this line; put quotes around text that contains ": "'
     ),
@@ -108,7 +108,7 @@ def parse(text: str, file: Path) -> Node:
             builder.take(event)
     except yaml.MarkedYAMLError as error:
         builder.problems.append(_syntax(error, text, start))
-    except _TooMuchError:
+    except _AbortParsingError:
         pass
     if builder.root is None and not builder.problems:
         builder.problems.append(start.problem("the file is empty"))
@@ -156,7 +156,7 @@ def _syntax(error: yaml.MarkedYAMLError, text: str, start: FilePosition) -> Prob
         return where.problem("found a Markdown code fence; keep only the text between the fences")
     if problem == "found character that cannot start any token":
         return where.problem(f'an unquoted value cannot start with "{character}"; put the value in quotes')
-    known = _PLAIN_WORDS.get(problem)
+    known = _SYNTAX_MESSAGES.get(problem)
     if known is not None:
         message = known.format(line=where.line if began is None else began.line + 1)
     else:
@@ -166,15 +166,15 @@ def _syntax(error: yaml.MarkedYAMLError, text: str, start: FilePosition) -> Prob
         if mark is not None and mark is began
         else left_open(line)
     )
-    return where.problem(f"{message}; {sign} {_NO_QUOTE}" if sign else message)
+    return where.problem(f"{message}; {sign} {_TYPOGRAPHIC_QUOTE}" if sign else message)
 
 
-class _TooMuchError(Exception):
+class _AbortParsingError(Exception):
     """Raised to abort parsing after the problem has been recorded."""
 
 
 @dataclass(slots=True, kw_only=True)
-class _Open:
+class _OpenCollection:
     """A collection whose end has not been read yet."""
 
     where: FilePosition
@@ -195,7 +195,7 @@ class _Builder:
     file: Path
     problems: list[Problem] = field(default_factory=list)
     root: Node | None = None
-    _open: list[_Open] = field(default_factory=list)
+    _open: list[_OpenCollection] = field(default_factory=list)
     _anchors: dict[str, tuple[Node, int]] = field(default_factory=dict)
     _documents: int = 0
 
@@ -205,13 +205,13 @@ class _Builder:
             case yaml.DocumentStartEvent():
                 self._documents += 1
                 if self._documents > 1:
-                    self._complain(
+                    self._add_error(
                         self._where(event),
                         'found a second YAML document ("---"); a file must contain only one document',
                     )
-                    raise _TooMuchError
+                    raise _AbortParsingError
             case yaml.ScalarEvent():
-                self._refuse_tag(event)
+                self._reject_tag(event)
                 self._place(self._scalar(event), 1, event.anchor)
             case yaml.AliasEvent():
                 self._alias(event)
@@ -226,13 +226,13 @@ class _Builder:
             raise AssertionError("expected PyYAML to provide a source position for every event")
         return FilePosition(file=self.file, line=mark.line + 1, column=mark.column + 1)
 
-    def _complain(self, where: FilePosition, message: str) -> None:
+    def _add_error(self, where: FilePosition, message: str) -> None:
         self.problems.append(where.problem(message))
 
-    def _refuse_tag(self, event: yaml.ScalarEvent | yaml.CollectionStartEvent) -> None:
+    def _reject_tag(self, event: yaml.ScalarEvent | yaml.CollectionStartEvent) -> None:
         if event.tag is not None:
             shown = event.tag.replace("tag:yaml.org,2002:", "!!")[:40]
-            self._complain(
+            self._add_error(
                 self._where(event),
                 f'the YAML tag "{shown}" is not supported; to make a value a string, put it in quotes',
             )
@@ -244,9 +244,11 @@ class _Builder:
         if not text.isascii() and (inner := unquoted(text)) is not None:
             return Scalar(value=inner, text=inner, where=where)
         if self._open and self._open[-1].flow and text[:1] in OPENING and (sign := left_open(text)):
-            self._complain(where, f"{sign} {_NO_QUOTE}")  # it was split at a comma, and the rest is not a key
+            self._add_error(
+                where, f"{sign} {_TYPOGRAPHIC_QUOTE}"
+            )  # it was split at a comma, and the rest is not a key
         if len(text) > MAX_DIGITS and any(pattern.fullmatch(text) for pattern, _ in _NUMBERS):
-            self._complain(where, f"the number has more than {MAX_DIGITS} digits")
+            self._add_error(where, f"the number has more than {MAX_DIGITS} digits")
             return Scalar(value=text, text=text, where=where)
         return Scalar(value=resolve(text), text=text, where=where)
 
@@ -261,18 +263,18 @@ class _Builder:
             if inside
             else f'has no preceding anchor "&{name}"'
         )
-        self._complain(where, f'the alias "*{name}" {reason}')
+        self._add_error(where, f'the alias "*{name}" {reason}')
         self._place(Scalar(value=None, text="", where=where), 1, None)
 
     def _begin(self, event: yaml.CollectionStartEvent) -> None:
-        self._refuse_tag(event)
+        self._reject_tag(event)
         where = self._where(event)
         if len(self._open) >= MAX_DEPTH:
-            self._complain(where, f"the file is nested more than {MAX_DEPTH} levels deep")
-            raise _TooMuchError
+            self._add_error(where, f"the file is nested more than {MAX_DEPTH} levels deep")
+            raise _AbortParsingError
         is_mapping = isinstance(event, yaml.MappingStartEvent)
         self._open.append(
-            _Open(where=where, mapping=is_mapping, flow=bool(event.flow_style), anchor=event.anchor)
+            _OpenCollection(where=where, mapping=is_mapping, flow=bool(event.flow_style), anchor=event.anchor)
         )
 
     def _end(self) -> None:
@@ -302,25 +304,25 @@ class _Builder:
             parent.key = None
         parent.size += size
         if parent.size > MAX_VALUES:
-            self._complain(
+            self._add_error(
                 parent.where, f"the file has more than {MAX_VALUES} values after its aliases are expanded"
             )
-            raise _TooMuchError
+            raise _AbortParsingError
 
-    def _check_key(self, key: Node, parent: _Open) -> None:
+    def _check_key(self, key: Node, parent: _OpenCollection) -> None:
         if not isinstance(key, Scalar):
-            self._complain(key.where, "a key must be a string, not a list or a mapping")
+            self._add_error(key.where, "a key must be a string, not a list or a mapping")
         elif key.text == "<<":
-            self._complain(key.where, 'the merge key "<<" is not part of YAML 1.2; list the keys explicitly')
-        elif not _is_word(key):
+            self._add_error(key.where, 'the merge key "<<" is not part of YAML 1.2; list the keys explicitly')
+        elif not _is_valid_key(key):
             hint = f'put "{key.text[:40]}" in quotes' if key.text else "add a key before the colon"
-            self._complain(key.where, f"a key must be a string; {hint}")
+            self._add_error(key.where, f"a key must be a string; {hint}")
         elif key.text in parent.entries:
             line = parent.entries[key.text][0].where.line
-            self._complain(key.where, f'duplicate key "{key.text}" (first defined on line {line})')
+            self._add_error(key.where, f'duplicate key "{key.text}" (first defined on line {line})')
 
 
-def _is_word(key: Scalar) -> bool:
+def _is_valid_key(key: Scalar) -> bool:
     """Return whether a key is a string, or an integer in canonical form such as a VLAN ID."""
     is_number = isinstance(key.value, int) and not isinstance(key.value, bool)
     return isinstance(key.value, str) or (is_number and str(key.value) == key.text)
