@@ -116,8 +116,8 @@ def test_a_delay_that_the_speed_makes_too_short_is_refused_with_the_reason(tmp_p
     assert list(refusals(planned(tmp_path, steps, speed=4))) == []
     assert list(refusals(planned(tmp_path, steps, speed=10))) == [
         (
-            "the cable n1 - sw1:p1: delay 0.02 s at speed 10 is 0.002 s, under the 0.005 s that can be held "
-            "(the relay is up to a millisecond late); use speed 4 or less"
+            "link n1 - sw1:p1: the delay of 0.02 s becomes 0.002 s at speed 10, which is below the minimum "
+            "of 0.005 s (delayed frames can be forwarded up to 1 ms late); use speed 4 or less"
         )
     ]
 
@@ -126,5 +126,5 @@ def test_more_frames_than_the_relay_passes_are_refused(tmp_path: Path) -> None:
     steps = "{at: 1s, impair: {between: [sw1, sw2], duplicate: 1%}}"
     assert list(refusals(planned(tmp_path, steps, rate="1000/s"))) == []
     (told,) = refusals(planned(tmp_path, steps, rate="1000/s", speed=3))
-    assert f"more than the {FRAMES_A_SECOND:,} that one process can" in told
+    assert f"a lab can relay at most {FRAMES_A_SECOND:,}" in told
     assert list(refusals(planned(tmp_path, "", rate="1000/s", speed=3))) == []
