@@ -19,7 +19,7 @@ from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP, Direct
 from multicast_harness.net.protocols.firewall.rules import UnsupportedRuleError
 from multicast_harness.plan.types.model import Cast, PlanHost
 
-_MOST_QUOTED = 2
+_MAX_QUOTED = 2
 _DROPS = re.compile(r"\b(drop|reject)\b", re.IGNORECASE)
 _IGMP_QUERY, _IGMP_RECORDS = 0x11, 0x22
 _MLD_QUERY, _MLD_RECORDS = 130, 143
@@ -36,7 +36,7 @@ def drops_datagram(case: Case, name: str, direction: Direction) -> str | None:
     unicast = stream.cast is Cast.UNICAST
     target = receiver.unicast_for(stream.group) if unicast else stream.group
     packet = datagram_of(ip_address(case.source), target, stream.port, stream.ttl, (case.packet,))
-    return _drops(case, name, direction, packet)
+    return _dropping_rule(case, name, direction, packet)
 
 
 def drops_queries(case: Case, name: str, querier: str, group: str = "") -> str | None:
@@ -46,7 +46,9 @@ def drops_queries(case: Case, name: str, querier: str, group: str = "") -> str |
     are the same as for ``drops_datagram``.
     """
     kind = _IGMP_QUERY if case.protocol == "igmp" else _MLD_QUERY
-    return _drops(case, name, Direction.IN, _message(case, querier, group or _TO_HOSTS[case.protocol], kind))
+    return _dropping_rule(
+        case, name, Direction.IN, _message(case, querier, group or _TO_HOSTS[case.protocol], kind)
+    )
 
 
 def drops_reports(case: Case, name: str) -> str | None:
@@ -57,7 +59,7 @@ def drops_reports(case: Case, name: str) -> str | None:
     target = _TO_ROUTERS[case.protocol]
     if case.protocol == "igmp" and host.forced_version.get(Dialect.IGMP) in {1, 2}:
         kind, target = 0x16, case.group
-    return _drops(case, name, Direction.OUT, _message(case, str(source), target, kind))
+    return _dropping_rule(case, name, Direction.OUT, _message(case, str(source), target, kind))
 
 
 def _message(case: Case, source: str, target: str, kind: int) -> Packet:
@@ -72,7 +74,7 @@ def _message(case: Case, source: str, target: str, kind: int) -> Packet:
     )
 
 
-def _drops(case: Case, name: str, direction: Direction, packet: Packet) -> str | None:
+def _dropping_rule(case: Case, name: str, direction: Direction, packet: Packet) -> str | None:
     host = case.scene.hosts[name]
     try:
         firewall = HostFirewall.of(host.firewall, _addresses(case, host))
@@ -98,12 +100,12 @@ def quoted(host: PlanHost) -> str:
     """Quote a host's firewall rules, preferring those that drop. Return an empty string if it has none."""
     if not host.firewall:
         return ""
-    dropping = [one for one in host.firewall if _DROPS.search(f"{one} {one.text}")]
+    dropping = [command for command in host.firewall if _DROPS.search(f"{command} {command.text}")]
     found = dropping or host.firewall
-    rules = [f"`{one}`" if not one.text else f"a ruleset for {one.tool}" for one in found]
-    rest = len(rules) - _MOST_QUOTED
+    rules = [f"`{command}`" if not command.text else f"a ruleset for {command.tool}" for command in found]
+    rest = len(rules) - _MAX_QUOTED
     more = f" and {rest} more" if rest > 0 else ""
-    listed = f"{', '.join(rules[:_MOST_QUOTED])}{more}"
+    listed = f"{', '.join(rules[:_MAX_QUOTED])}{more}"
     return root_cause(
         f"{host.name} has firewall rules that could not be evaluated: {listed}",
         statement=f"the firewall on {host.name} is a possible cause, but its rules could not be evaluated",

@@ -38,9 +38,9 @@ from multicast_harness.scenario.source.duration import text as seconds
 
 _AGED = frozenset({CauseKind.MEMBER_AGED, CauseKind.SOURCE_AGED, CauseKind.MEMBER_AGED_IN_TURN})
 _UNANSWERED = frozenset({CauseKind.LEAVE_UNANSWERED, CauseKind.SOURCE_UNANSWERED})
-_LEAVE_TAKES_S = 20.0
+_MAX_LEAVE_LATENCY_S = 20.0
 """Upper bound on the time from a leave to the removal of the entry, for any default querier settings."""
-_OPENING = frozenset({ActionKind.LINK_UP, ActionKind.RESTORE, ActionKind.REPAIR})
+_RESTORING_ACTIONS = frozenset({ActionKind.LINK_UP, ActionKind.RESTORE, ActionKind.REPAIR})
 
 
 def no_member(case: Case, switch: str, port: str) -> Iterator[str]:
@@ -50,20 +50,20 @@ def no_member(case: Case, switch: str, port: str) -> Iterator[str]:
         return
     line = case.last_member_line(switch, port)
     if line is None:
-        yield from _never_entered(case, switch, port)
+        yield from _never_learned(case, switch, port)
     elif not line.present:
-        yield from _gone(case, switch, line)
+        yield from _explain_removal(case, switch, line)
 
 
 # --- removed entries ----------------------------------------------------------------------------------------
 
 
-def _gone(case: Case, switch: str, line: TableLine) -> Iterator[str]:
+def _explain_removal(case: Case, switch: str, line: TableLine) -> Iterator[str]:
     """Explain why an entry was removed and why it has not been restored."""
     config, kind = case.behaviour(switch), line.cause.kind
     place = case.towards(switch, line.port)
     if kind is CauseKind.FAST_LEAVE:
-        yield from _cut_off(case, switch, line)
+        yield from _explain_fast_leave(case, switch, line)
     elif kind in _UNANSWERED or _may_have_left(case, switch, line):
         yield from _left_without_answer(case, switch, line)
     elif (step := _step_at(case, switch, line)) is not None:
@@ -110,13 +110,13 @@ def _may_have_left(case: Case, switch: str, line: TableLine) -> bool:
     return leaves[-1].at_s <= line.at_s <= leaves[-1].at_s + takes_s
 
 
-def _cut_off(case: Case, switch: str, line: TableLine) -> Iterator[str]:
+def _explain_fast_leave(case: Case, switch: str, line: TableLine) -> Iterator[str]:
     config = case.behaviour(switch)
     rule = "" if config is None else rules.setting(case.scene.switches[switch], config, "fast_leave")
     left = line.cause.address
-    who, place = case.named(left), case.towards(switch, line.port)
+    leaver, place = case.named(left), case.towards(switch, line.port)
     yield root_cause(
-        f"{switch} uses fast leave, so a leave from {who} removed port {place} from the group at "
+        f"{switch} uses fast leave, so a leave from {leaver} removed port {place} from the group at "
         f"{moment(line.at_s)} without a query for other members",
         rule,
         includes_effect=True,
@@ -129,8 +129,8 @@ def _cut_off(case: Case, switch: str, line: TableLine) -> Iterator[str]:
 
 
 def _left_without_answer(case: Case, switch: str, line: TableLine) -> Iterator[str]:
-    who, left_s = _leaver(case, switch, line)
-    leave = f"{who} left the group at {moment(left_s)}" if who else "a host left the group"
+    leaver, left_s = _leaver(case, switch, line)
+    leave = f"{leaver} left the group at {moment(left_s)}" if leaver else "a host left the group"
     place = case.towards(switch, line.port)
     yield consequence(
         f"{switch} removed port {place} at {moment(line.at_s)} because no member responded after {leave}",
@@ -147,7 +147,7 @@ def _left_without_answer(case: Case, switch: str, line: TableLine) -> Iterator[s
             )
             return
     ends = (end for _, end in case.scene.history.members.intervals(case.stream.number, case.receiver))
-    if not any(line.at_s - _LEAVE_TAKES_S <= end <= line.at_s for end in ends):
+    if not any(line.at_s - _MAX_LEAVE_LATENCY_S <= end <= line.at_s for end in ends):
         yield from unanswered(case, case.tables(switch).querier, case.group)
 
 
@@ -156,7 +156,7 @@ def _leaver(case: Case, switch: str, line: TableLine) -> tuple[str, float]:
 
     Hosts that use group records send no leave message, so they are found in the membership log.
     """
-    leaves = [one for one in case.messages_at(switch, line.port, "leave") if one.at_s <= line.at_s]
+    leaves = [leave for leave in case.messages_at(switch, line.port, "leave") if leave.at_s <= line.at_s]
     if leaves:
         return case.scene.device_with(leaves[-1].source) or leaves[-1].source, leaves[-1].at_s
     history = case.scene.history
@@ -164,7 +164,7 @@ def _leaver(case: Case, switch: str, line: TableLine) -> tuple[str, float]:
         (end, host.name)
         for host in history.plan.nodes
         for _, end in history.members.intervals(case.stream.number, host.name)
-        if line.at_s - _LEAVE_TAKES_S <= end <= line.at_s
+        if line.at_s - _MAX_LEAVE_LATENCY_S <= end <= line.at_s
     ]
     at_s, name = max(ends, default=(0.0, ""))
     return name, at_s
@@ -240,7 +240,7 @@ def _not_renewed(case: Case, switch: str, line: TableLine, interval_s: float) ->
     genuine = [query for query in queries if forgery_of(case, query) is None]
     if not queries:
         yield f"no report refreshed the membership, and {_last_query(case, switch)}"
-        yield from _too_seldom(case, switch, interval_s) or _no_query(case, switch)
+        yield from _query_interval_too_long(case, switch, interval_s) or _no_query(case, switch)
         return
     if not genuine:
         yield "no report refreshed the membership, and every query since the last report was forged"
@@ -259,7 +259,7 @@ def _not_renewed(case: Case, switch: str, line: TableLine, interval_s: float) ->
     yield from _query_without_report(case, switch, first.source, interval_s)
 
 
-def _too_seldom(case: Case, switch: str, lives_s: float) -> tuple[str, ...]:
+def _query_interval_too_long(case: Case, switch: str, lives_s: float) -> tuple[str, ...]:
     """Return a reason if the query interval is at least as long as the lifetime of an entry."""
     queries, config = case.queries(switch), case.behaviour(switch)
     device = (switch if queries[-1].sent else case.scene.device_with(queries[-1].source)) if queries else ""
@@ -284,13 +284,13 @@ def _query_without_report(case: Case, switch: str, querier: str, lives_s: float)
     another port whose link had just come up.
     """
     for reasons in (
-        _spared_queries(case, switch, querier),
+        _queries_not_flooded(case, switch, querier),
         lost_queries(case, switch, case.receiver),
         _unanswered_or_suppressed(case, switch, querier),
         without_sources(case, switch),
         kept_back(case, switch),
         _no_report(case, switch),
-        _too_seldom(case, switch, lives_s),
+        _query_interval_too_long(case, switch, lives_s),
     ):
         if known := tuple(reasons):
             yield from known
@@ -309,7 +309,7 @@ def _unanswered_or_suppressed(case: Case, switch: str, querier: str) -> Iterator
             yield reason
 
 
-def _spared_queries(case: Case, switch: str, querier: str) -> Iterator[str]:
+def _queries_not_flooded(case: Case, switch: str, querier: str) -> Iterator[str]:
     """Yield a reason if the port misses other devices' queries because it is excluded from all flooding."""
     config, path = case.behaviour(switch), report_path(case, switch)
     if (
@@ -330,13 +330,13 @@ def _spared_queries(case: Case, switch: str, querier: str) -> Iterator[str]:
 # --- missing reports ----------------------------------------------------------------------------------------
 
 
-def _never_entered(case: Case, switch: str, port: str) -> Iterator[str]:
+def _never_learned(case: Case, switch: str, port: str) -> Iterator[str]:
     config = case.behaviour(switch)
     if unread := tuple(unread_reports(case, switch, port)):
         yield from unread
         return
     reports = case.messages_at(switch, port, "report")
-    if reports and config is not None and (refused := _refused(case, switch, port, config)):
+    if reports and config is not None and (refused := _why_rejected(case, switch, port, config)):
         yield refused
         return
     if not reports:
@@ -347,7 +347,7 @@ def _never_entered(case: Case, switch: str, port: str) -> Iterator[str]:
     yield from _no_report(case, switch)
 
 
-def _refused(case: Case, switch: str, port: str, config: SnoopingConfig) -> str:
+def _why_rejected(case: Case, switch: str, port: str, config: SnoopingConfig) -> str:
     """Explain why a switch received a report but added no entry. Return an empty string if unknown."""
     planned = case.scene.switches[switch]
     if (
@@ -356,7 +356,7 @@ def _refused(case: Case, switch: str, port: str, config: SnoopingConfig) -> str:
         and not case.stream.source_specific
     ):
         return ignores_any_source(case, switch)
-    if any(one.includes(case.stream.group, port) for one in config.refused_groups):
+    if any(group_filter.includes(case.stream.group, port) for group_filter in config.refused_groups):
         return root_cause(
             f"a group filter on {switch} rejects reports for {case.group} on port "
             f"{case.towards(switch, port)} (refused_groups)",
@@ -393,16 +393,16 @@ def _no_report(case: Case, switch: str) -> Iterator[str]:
         if reasons:
             yield from reasons
             return
-    yield from _not_yet(case, switch)
+    yield from _no_report_yet(case, switch)
 
 
-def _not_yet(case: Case, switch: str) -> Iterator[str]:
+def _no_report_yet(case: Case, switch: str) -> Iterator[str]:
     """Explain when the path opened for reports, and why the receiver has not reported since then."""
     opened: list[tuple[float, str]] = []
     for index, cable in enumerate(report_path(case, switch)):
         for step in case.scene.until(case.at_s):
-            ends = {*step.action.ends, *(one.end for one in step.action.impaired)}
-            if step.action.kind in _OPENING and ends & {cable.near, cable.far}:
+            ends = {*step.action.ends, *(impaired_end.end for impaired_end in step.action.impaired)}
+            if step.action.kind in _RESTORING_ACTIONS and ends & {cable.near, cable.far}:
                 late = f"the path from {case.receiver} to {switch} was not available until"
                 reason = root_cause(f"{late} {step.when}", statement=f"{late} {moment(step.at_s)}")
                 opened.append((step.at_s, reason))

@@ -16,8 +16,11 @@ def why_not_asked(scene: Scene, host: str, dialect: Dialect, at_s: float) -> tup
     The result is empty if the cause is unknown. The analysis needs a multicast stream, so the result is also
     empty if the plan has no stream for this protocol.
     """
-    streams = (one for one in scene.plan.streams if one.cast is Cast.MULTICAST)
-    stream = next((one for one in streams if Dialect.of(one.group) is dialect and one.senders), None)
+    streams = (stream for stream in scene.plan.streams if stream.cast is Cast.MULTICAST)
+    stream = next(
+        (candidate for candidate in streams if Dialect.of(candidate.group) is dialect and candidate.senders),
+        None,
+    )
     if stream is None:
         return ()
     case = Case(

@@ -236,13 +236,15 @@ class Scene:
 
     def impairments(self, end: End, at_s: float) -> tuple[tuple[Impairment, ...], Step | None]:
         """Return the egress impairments of a link end and the step that set them (None for initial ones)."""
-        found = next((one.impairments for one in self.plan.impaired if one.end == end), ())
+        found = next(
+            (impaired_end.impairments for impaired_end in self.plan.impaired if impaired_end.end == end), ()
+        )
         since: Step | None = None
         for step in self.until(at_s):
             if step.action.kind in _IMPAIRS:
-                for one in step.action.impaired:
-                    if one.end == end:
-                        found, since = one.impairments, step
+                for impaired_end in step.action.impaired:
+                    if impaired_end.end == end:
+                        found, since = impaired_end.impairments, step
         return found, since
 
     def behaviour(self, switch: str, at_s: float, protocol: str) -> SnoopingConfig | None:

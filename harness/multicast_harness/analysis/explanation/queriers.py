@@ -23,7 +23,7 @@ from multicast_harness.net.protocols.snooping_config import HeaderCheck, Snoopin
 from multicast_harness.plan.types.model import ActionKind, Forgery
 from multicast_harness.scenario.source.duration import text as seconds
 
-_USUAL_RESPONSE_S = 10.0
+_DEFAULT_RESPONSE_S = 10.0
 """RFC 2236 section 8.3, RFC 2710 section 7.3."""
 
 
@@ -44,7 +44,7 @@ def no_query_ever(case: Case, switch: str) -> Iterator[str]:
         elif case.scene.last_querier_step(device, case.at_s, case.protocol) is not None:
             stopped.append(device)
     if running:
-        yield from _unheard(case, switch, running[0])
+        yield from _queries_not_received(case, switch, running[0])
         return
     if stopped:
         yield root_cause(f"the querier on {stopped[0]} was {stopped_by(case, stopped[0])}")
@@ -88,7 +88,7 @@ def stopped_by(case: Case, device: str) -> str:
     return f"{'stopped' if step.action.kind is ActionKind.STOP_QUERIER else 'started'} at {step.when}"
 
 
-def _unheard(case: Case, switch: str, device: str) -> Iterator[str]:
+def _queries_not_received(case: Case, switch: str, device: str) -> Iterator[str]:
     """Explain why a switch does not receive the queries of a device that runs a querier."""
     if why := silent(case, device):
         yield why
@@ -105,7 +105,7 @@ def silent(case: Case, device: str) -> str:
     if device in case.scene.switches:
         config = case.behaviour(device)
         if config is not None and config.standing_querier() is None:
-            return _kept_silent(case, device, config)
+            return _why_inactive(case, device, config)
         if any(query.sent for query in case.queries(device)):
             return ""
     if querier.start_delay_s > case.at_s:
@@ -141,9 +141,9 @@ def _standby(case: Case, switch: str, gone: str) -> str:
         known = _other_querier(case, device, querier)
         if known is None or case.scene.device_with(known.address) != gone:
             return why
-        heard = [query.at_s for query in case.queries(place) if query.source == known.address]
+        query_times = [query.at_s for query in case.queries(place) if query.source == known.address]
         interval_s = querier.other_querier_present_interval_s
-        until_s = max(heard, default=known.at_s) + interval_s
+        until_s = max(query_times, default=known.at_s) + interval_s
         until = f"until {moment(until_s)}" if interval_s else "indefinitely"
         return root_cause(
             f"the standby querier on {device} has not taken over because it treats "
@@ -153,7 +153,7 @@ def _standby(case: Case, switch: str, gone: str) -> str:
     return ""
 
 
-def _kept_silent(case: Case, device: str, config: SnoopingConfig) -> str:
+def _why_inactive(case: Case, device: str, config: SnoopingConfig) -> str:
     switch = case.scene.switches[device]
     if not config.snooping:
         return root_cause(f"the querier on {device} is inactive because snooping is disabled")
@@ -185,12 +185,12 @@ def lost_queries(case: Case, device: str, goal: str) -> Iterator[str]:
             outcome = "are lost" if passes is False else "can be lost"
             yield root_cause(f"queries {outcome} because {words}")
             return
-        if querier is not None and (why := _unread(case, device, querier, cable.far.device)):
+        if querier is not None and (why := _why_not_processed(case, device, querier, cable.far.device)):
             yield why
             return
 
 
-def _unread(case: Case, device: str, querier: QuerierConfig, switch: str) -> str:
+def _why_not_processed(case: Case, device: str, querier: QuerierConfig, switch: str) -> str:
     """Explain why a switch does not process a device's queries. Empty if it does, or if it is a host."""
     config = case.behaviour(switch) if switch in case.scene.switches else None
     if config is None or not config.snooping or querier.router_alert:
@@ -249,8 +249,8 @@ def without_sources(case: Case, switch: str) -> Iterator[str]:
 def no_query_since(case: Case, switch: str, last: Igmp) -> Iterator[str]:
     """Explain why no query followed the last one that a switch received."""
     if forged := forgery_of(case, last):
-        who, line = forged.action.target, forged.action.line
-        yield root_cause(f"{who} forged a query from {last.source} at {moment(last.at_s)} (line {line})")
+        forger, line = forged.action.target, forged.action.line
+        yield root_cause(f"{forger} forged a query from {last.source} at {moment(last.at_s)} (line {line})")
         yield from _real_querier_silent(case, switch)
         return
     device = switch if last.sent else case.scene.device_with(last.source)
@@ -265,7 +265,7 @@ def no_query_since(case: Case, switch: str, last: Igmp) -> Iterator[str]:
 
 def _querier_silent_since(case: Case, switch: str, device: str, last: Igmp) -> Iterator[str]:
     if case.scene.querier_of(device, case.at_s, case.protocol) is None:
-        yield root_cause(f"the querier on {device} was {_ended(case, device)}")
+        yield root_cause(f"the querier on {device} was {_describe_stop(case, device)}")
         return
     if why := silent(case, device):
         yield why
@@ -285,7 +285,7 @@ def _querier_silent_since(case: Case, switch: str, device: str, last: Igmp) -> I
             yield interval
 
 
-def _ended(case: Case, device: str) -> str:
+def _describe_stop(case: Case, device: str) -> str:
     """Describe the querier step or switch configuration step that stopped a device's querier."""
     own = case.scene.last_querier_step(device, case.at_s, case.protocol)
     configured = case.last_step(device, ActionKind.CONFIGURE)
@@ -329,4 +329,4 @@ def response_time_s(case: Case, source: str) -> float:
     """Return the maximum response time of the querier at ``source``, or the RFC default if it is unknown."""
     device = case.scene.device_with(source)
     querier = case.scene.querier_of(device, case.at_s, case.protocol) if device else None
-    return _USUAL_RESPONSE_S if querier is None else querier.max_response_s
+    return _DEFAULT_RESPONSE_S if querier is None else querier.max_response_s

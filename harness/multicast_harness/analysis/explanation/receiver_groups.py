@@ -13,7 +13,7 @@ def not_reported(case: Case) -> str:
     Reports cover all of a host's sockets, so it may have joined the group for another stream.
     """
     others = _other_memberships(case)
-    if _is_own(case) or any(_is_for_source(case, other) for other in others):
+    if _is_joined_by_stack(case) or any(_is_for_source(case, other) for other in others):
         return ""
     return f"{case.receiver} {unwanted}" if (unwanted := not_wanted(case)) else ""
 
@@ -22,9 +22,9 @@ def not_wanted(case: Case) -> str:
     """Explain why the receiver does not want this stream, omitting its name. Empty if it does want it."""
     intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
     if any(start <= case.at_s < end for start, end in intervals):
-        return _refused(case) or _not_heard(case)
+        return _join_error(case) or _program_mismatch(case)
     other = f"has not joined stream {case.stream.name}"
-    if _is_own(case):
+    if _is_joined_by_stack(case):
         return f"{other} and is a member of {case.group} only for neighbour discovery"
     if others := _other_memberships(case):
         alike = [stream.name for stream in others if _is_for_source(case, stream)]
@@ -39,7 +39,7 @@ def not_wanted(case: Case) -> str:
     return f"does not join {case.group} until {moment(min(later))}" if later else f"never joins {case.group}"
 
 
-def _refused(case: Case) -> str:
+def _join_error(case: Case) -> str:
     """Explain why the receiver's kernel rejected its join. Return an empty string if the join succeeded."""
     if not case.scene.history.members.is_refused(case.stream.number, case.receiver, case.at_s):
         return ""
@@ -50,14 +50,14 @@ def _refused(case: Case) -> str:
     )
 
 
-def _not_heard(case: Case) -> str:
+def _program_mismatch(case: Case) -> str:
     """Describe the setting of the receiving program, if any, that makes it miss the sender's datagrams."""
     tools = case.scene.plan.tools
-    tool = next((one for one in tools if one.number == case.stream.number), None)
+    tool = next((planned_tool for planned_tool in tools if planned_tool.number == case.stream.number), None)
     return "" if tool is None else tool.not_heard(case.sender, case.receiver)
 
 
-def _is_own(case: Case) -> bool:
+def _is_joined_by_stack(case: Case) -> bool:
     """Return whether the receiver's IP stack joins the group automatically."""
     return case.stream.group in case.scene.hosts[case.receiver].own_groups
 

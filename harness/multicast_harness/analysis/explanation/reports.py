@@ -69,7 +69,7 @@ def _lost(case: Case, switch: str, cables: tuple[Cable, ...], records: bool) -> 
         onward = cables[index + 1]
         lost = lost_on_vxlan(case, here, cable.far.port, onward.near.port)
         if lost or not _relays(case, here, onward.near.port, records):
-            return Lost(reasons=lost or tuple(_kept(case, here, cable.far.port, onward)))
+            return Lost(reasons=lost or tuple(_explain_not_relayed(case, here, cable.far.port, onward)))
     return None
 
 
@@ -77,9 +77,9 @@ def _has_records(case: Case, cables: tuple[Cable, ...]) -> bool:
     """Return whether the receiver's reports use group records (IGMPv3, MLDv2), judging by those recorded."""
     newest = "report v3" if case.protocol == "igmp" else "report v2"
     edge = next(cable.far for cable in cables if not case.scene.switches[cable.far.device].is_bond)
-    heard = case.messages_at(edge.device, edge.port, "report")
-    if heard:
-        return heard[-1].what == newest
+    reports = case.messages_at(edge.device, edge.port, "report")
+    if reports:
+        return reports[-1].what == newest
     version = case.scene.hosts[case.receiver].forced_version.get(Dialect(case.protocol))
     return version is None or f"report v{version}" == newest
 
@@ -101,7 +101,7 @@ def _relays(case: Case, switch: str, port: str, records: bool) -> bool:
     return port in case.tables(switch).router_ports
 
 
-def _kept(case: Case, switch: str, inward: str, onward: Cable) -> Iterator[str]:
+def _explain_not_relayed(case: Case, switch: str, inward: str, onward: Cable) -> Iterator[str]:
     """Explain that a switch does not forward reports because the onward port is not a router port."""
     far = onward.far
     yield consequence(

@@ -32,12 +32,12 @@ def networks(case: Case) -> tuple[tuple[Case, Crossing | None], ...]:
     here = case
     for crossing in _crossings(case):
         found.append((replace(here, receiver=crossing.heard.name), crossing))
-        stream = here.stream if case.stream.cast is Cast.UNICAST else _with_less_ttl(here)
+        stream = here.stream if case.stream.cast is Cast.UNICAST else _decrement_ttl(here)
         here = replace(here, stream=stream, enters_at=crossing.out.name)
     return (*found, (here, None))
 
 
-def _with_less_ttl(case: Case) -> PlanStream:
+def _decrement_ttl(case: Case) -> PlanStream:
     return replace(case.stream, ttl=max(case.stream.ttl - 1, 0))
 
 
@@ -69,21 +69,21 @@ def _by_routes(case: Case) -> tuple[Crossing, ...] | None:
         if goal == domain:
             return way
         for route in scene.plan.routes:
-            heard, out = scene.hosts[route.came_in], scene.hosts[route.goes_out]
-            if heard.switch in domain and out.name not in seen and route.includes(group):
+            ingress, out = scene.hosts[route.came_in], scene.hosts[route.goes_out]
+            if ingress.switch in domain and out.name not in seen and route.includes(group):
                 seen.add(out.name)
-                waiting.append((out.switch, (*way, Crossing(heard=heard, out=out))))
+                waiting.append((out.switch, (*way, Crossing(heard=ingress, out=out))))
     return None
 
 
 def router_hop(case: Case, crossing: Crossing) -> Hop:
     """Return a router's decision about the datagram. ``case`` is the case for the ingress network."""
-    heard, out = crossing.heard, crossing.out
-    router = heard.node or heard.name
-    between = f"from {heard.interface} to {out.interface}"
+    ingress, out = crossing.heard, crossing.out
+    router = ingress.node or ingress.name
+    between = f"from {ingress.interface} to {out.interface}"
     why, rule = "", ""
     if case.stream.cast is Cast.MULTICAST:
-        why, rule = _kept(case, crossing, between)
+        why, rule = _why_not_forwarded(case, crossing, between)
     if not why and case.packet > out.mtu:
         why = (
             f"drops the packet because its {case.packet} bytes exceed the MTU of {out.mtu} on {out.interface}"
@@ -99,7 +99,7 @@ def router_hop(case: Case, crossing: Crossing) -> Hop:
     )
 
 
-def _kept(case: Case, crossing: Crossing, between: str) -> tuple[str, str]:
+def _why_not_forwarded(case: Case, crossing: Crossing, between: str) -> tuple[str, str]:
     """Return why a router does not forward the datagram, and the rule. Both are empty if it forwards it."""
     group, ttl = case.stream.group, case.stream.ttl
     hops = "TTL" if group.version == 4 else "hop limit"
@@ -109,13 +109,14 @@ def _kept(case: Case, crossing: Crossing, between: str) -> tuple[str, str]:
     if ttl <= 1:
         return f"drops the datagram because it arrives with a {hops} of {ttl}", _TTL
     routes = [
-        one
-        for one in case.scene.plan.routes
-        if (one.came_in, one.goes_out) == (crossing.heard.name, crossing.out.name) and one.includes(group)
+        route
+        for route in case.scene.plan.routes
+        if (route.came_in, route.goes_out) == (crossing.heard.name, crossing.out.name)
+        and route.includes(group)
     ]
     if not routes:
         return f"has no multicast route for {group} {between}", ""
-    threshold = min(one.ttl_threshold for one in routes)
+    threshold = min(route.ttl_threshold for route in routes)
     if ttl <= threshold:
         why = f"drops the datagram because its {hops} of {ttl} does not exceed the threshold of {threshold}"
         return f"{why} for the route {between}", ""

@@ -26,14 +26,14 @@ def no_router_port(case: Case, switch: str, port: str) -> Iterator[str]:
     line = case.last_router_line(switch, port)
     here = case.queries(switch, port=port)
     if line is not None and not line.present:
-        yield from _gone(case, switch, line, here)
+        yield from _explain_removal(case, switch, line, here)
     elif not here:
         yield from _no_query_there(case, switch, port)
     else:
         yield from _queries_that_do_not_count(case, switch, port, here)
 
 
-def _gone(case: Case, switch: str, line: TableLine, here: tuple[Igmp, ...]) -> Iterator[str]:
+def _explain_removal(case: Case, switch: str, line: TableLine, here: tuple[Igmp, ...]) -> Iterator[str]:
     place, config = case.towards(switch, line.port), case.behaviour(switch)
     if line.cause.kind is not CauseKind.ROUTER_PORT_AGED or config is None or not here:
         lost = f"port {place} on {switch} stopped being a router port at {moment(line.at_s)}"
@@ -69,13 +69,13 @@ def _gone(case: Case, switch: str, line: TableLine, here: tuple[Igmp, ...]) -> I
 
 
 def _no_query_there(case: Case, switch: str, port: str) -> Iterator[str]:
-    heard = case.queries(switch)
+    queries = case.queries(switch)
     place = case.towards(switch, port)
-    if not heard:
+    if not queries:
         yield f"{switch} has never received a query from which to learn a router port"
         yield from no_query_ever(case, switch)
         return
-    last = heard[-1]
+    last = queries[-1]
     if last.sent:
         yield root_cause(
             f"{switch} is the querier itself and has never received a query on port {place}, so that port is "
@@ -113,9 +113,9 @@ def _queries_that_do_not_count(case: Case, switch: str, port: str, here: tuple[I
         )
         return
     device = case.scene.device_with(here[-1].source)
-    if device and config is not None and (asked := unread_queries(case, switch, device)):
+    if device and config is not None and (unsupported := unread_queries(case, switch, device)):
         yield root_cause(
-            f"{asked}, which {switch} does not support, so port {port} does not become a router port",
+            f"{unsupported}, which {switch} does not support, so port {port} does not become a router port",
             rules.UNKNOWN_MESSAGES[case.protocol],
         )
         return

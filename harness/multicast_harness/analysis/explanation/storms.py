@@ -18,7 +18,7 @@ def dropped_in_a_storm(case: Case, end: End) -> str:
     """
     config = case.scene.behaviour(end.device, case.at_s, Dialect.IGMP.value)
     limits = () if config is None else config.storm_control
-    limit = next((one.rate_per_s for one in limits if one.port == end.port), None)
+    limit = next((port_limit.rate_per_s for port_limit in limits if port_limit.port == end.port), None)
     if limit is None or case.stream.cast is not Cast.MULTICAST:
         return ""
     comes_s = sum(_comes_in(case, stream, end) for stream in case.scene.plan.streams)

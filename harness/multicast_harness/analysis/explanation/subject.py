@@ -147,12 +147,12 @@ class Case:
     def last_member_line(self, switch: str, port: str, group: str = "") -> TableLine | None:
         """Return the last change to a port's membership, or None if it was never a member."""
         wanted = group or self.group
-        lines = [one for one in self._lines(switch, "member") if (one.port, one.group) == (port, wanted)]
+        lines = [line for line in self._lines(switch, "member") if (line.port, line.group) == (port, wanted)]
         return lines[-1] if lines else None
 
     def last_router_line(self, switch: str, port: str) -> TableLine | None:
         """Return the last change to a port's router port status, or None if it was never a router port."""
-        lines = [one for one in self._lines(switch, "router-port") if one.port == port]
+        lines = [line for line in self._lines(switch, "router-port") if line.port == port]
         return lines[-1] if lines else None
 
     def querier_lines(self, device: str) -> tuple[TableLine, ...]:
@@ -228,12 +228,12 @@ def trouble(case: Case, cable: Cable, frames: Frames) -> tuple[bool | None, str]
         return False, f"the link {cable} has been {why}"
     impairments, step = case.scene.impairments(cable.near, case.at_s)
     since = f", starting at {moment(step.at_s)} (line {step.action.line})" if step is not None else ""
-    concerned = [one for one in impairments if frames.meant_by(one)]
-    for one in concerned:
-        if one.loss == 1:
-            return False, f"the link {cable} drops all {one.frames or 'frames'}{since}"
+    concerned = [impairment for impairment in impairments if frames.meant_by(impairment)]
+    for impairment in concerned:
+        if impairment.loss == 1:
+            return False, f"the link {cable} drops all {impairment.frames or 'frames'}{since}"
     if not concerned:
         return True, ""
-    chance = any(one.loss or one.rate_bit_s for one in concerned)
-    effects = "; ".join(str(one) for one in concerned)
+    chance = any(impairment.loss or impairment.rate_bit_s for impairment in concerned)
+    effects = "; ".join(str(impairment) for impairment in concerned)
     return (None if chance else True), f"the link {cable} is impaired ({effects}){since}"

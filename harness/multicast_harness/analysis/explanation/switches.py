@@ -44,7 +44,7 @@ from multicast_harness.scenario.source.duration import text as seconds
 
 Finding = tuple[str, Iterator[str], str]
 """A description of the decision, the chain of reasons behind it, and the cited rule."""
-_MOST_REASONS = 5
+_MAX_REASONS = 5
 """The maximum number of reasons shown as evidence. The stated cause is derived from the whole chain."""
 
 
@@ -72,9 +72,9 @@ def switch_hop(case: Case, switch: str, port: str) -> Hop:
         port=port,
         passes=rule.passes,
         why=why,
-        because=tuple(map(str, reasons[:_MOST_REASONS])),
+        because=tuple(map(str, reasons[:_MAX_REASONS])),
         rule=cited,
-        knew=_knew(case, tables, plane),
+        knew=_summarise_tables(case, tables, plane),
         cause=_cause(case, rule, why, reasons),
     )
 
@@ -131,7 +131,7 @@ def read_filter(text: str) -> SourceFilter:
     return SourceFilter(mode=FilterMode(mode), sources=tuple(map(ip_address, sources)))
 
 
-def _knew(case: Case, tables: Tables, plane: ForwardingTables) -> str:
+def _summarise_tables(case: Case, tables: Tables, plane: ForwardingTables) -> str:
     """Summarise the tables for the group: ``member ports: p1 p4; router ports: none; querier: none``."""
     if not plane.snooping:
         return ""
@@ -179,15 +179,15 @@ class _PortRules:
             case ForwardingRule.ROUTER_PORT | ForwardingRule.NO_MEMBER:
                 found = self._router_port_or_not(rule)
             case ForwardingRule.SOURCE_REFUSED:
-                found = self._refused()
+                found = self._source_excluded()
             case ForwardingRule.SPARED:
-                found = self._spared()
+                found = self._excluded_from_flooding()
             case (
                 ForwardingRule.UNREGISTERED_FLOODS
                 | ForwardingRule.UNREGISTERED_TO_ROUTERS
                 | ForwardingRule.UNREGISTERED_DROPPED
             ):
-                found = self._of_nobody(rule)
+                found = self._without_members(rule)
             case _:
                 assert_never(rule)
         return found
@@ -197,7 +197,7 @@ class _PortRules:
         if rule is ForwardingRule.ROUTER_PORT:
             line = self._case.last_router_line(self._switch, self._port)
             if line is not None and line.cause.kind is CauseKind.CROWDED:
-                return self._crowded(line)
+                return self._over_port_limit(line)
             return f"{self._place} is a router port", self._since(line), cited
         group = self._case.group
         why = f"{self._place} is neither a member port for {group} nor a router port"
@@ -206,16 +206,16 @@ class _PortRules:
                 f"{self._place} is not a router port, and {group} is forwarded only to router ports because "
                 "it remains registered for a while after its last member has left"
             )
-        return why, self._lacking(), cited
+        return why, self._why_not_egress(), cited
 
-    def _crowded(self, line: TableLine) -> Finding:
+    def _over_port_limit(self, line: TableLine) -> Finding:
         limit = count(self._config.most_groups_per_port, "group")
         why = (
             f"{self._place} exceeded its limit of {limit} at {moment(line.at_s)} and now receives all groups"
         )
         return why, iter(()), self._setting("most_groups_per_port")
 
-    def _of_nobody(self, rule: ForwardingRule) -> Finding:
+    def _without_members(self, rule: ForwardingRule) -> Finding:
         no_members = f"{self._switch} has no members for {self._case.group}"
         match rule:
             case ForwardingRule.UNREGISTERED_FLOODS:
@@ -224,10 +224,10 @@ class _PortRules:
             case ForwardingRule.UNREGISTERED_TO_ROUTERS:
                 routers = names(self._tables.router_ports)
                 why = f"{no_members} and forwards unregistered groups only to router ports ({routers})"
-                return why, self._lacking(), self._setting("unregistered")
+                return why, self._why_not_egress(), self._setting("unregistered")
             case _:
                 why = f"{no_members} and drops unregistered groups"
-                return why, self._lacking(), self._setting("unregistered")
+                return why, self._why_not_egress(), self._setting("unregistered")
 
     def _setting(self, name: str, *more: str) -> str:
         return rules.setting(self._planned, self._config, name, name, *more)
@@ -241,7 +241,7 @@ class _PortRules:
         if not config.snooping:
             why = f"{switch} floods all groups because {self._protocol.upper()} snooping is disabled"
             return why, iter(()), self._setting("snooping")
-        if self._case.is_genuine(switch) and (hidden := self._hidden()):
+        if self._case.is_genuine(switch) and (hidden := self._inferred_flooding()):
             return hidden, iter(()), self._setting("flood_until")
         if self._waits_for_a_querier():
             why = f"{switch} floods all groups until it detects a querier"
@@ -250,7 +250,7 @@ class _PortRules:
             return f"{switch} floods all groups because snooping has not started yet", iter(()), ""
         return f"{switch} floods all groups{in_brackets(mode.cause)}", self._mode_since(), ""
 
-    def _hidden(self) -> str:
+    def _inferred_flooding(self) -> str:
         """Infer why a Linux bridge floods without reporting it.
 
         Empty if no cause is found or no querier is known.
@@ -297,7 +297,7 @@ class _PortRules:
             return why, iter(()), self._setting("floods_link_groups")
         if group.version == 6:
             why = f"{self._switch} floods {group} because all nodes join that group without a report"
-        if self._config.lookup is Lookup.MAC and self._aliases_the_link():
+        if self._config.lookup is Lookup.MAC and self._aliases_link_local():
             mac = multicast_mac(group).hex(":")
             flooded = "ff02::1" if group.version == 6 else "a group in 224.0.0.0/24"
             why = (
@@ -307,7 +307,7 @@ class _PortRules:
             return why, iter(()), self._setting("lookup")
         return why, iter(()), rules.LINK_GROUPS[self._protocol]
 
-    def _aliases_the_link(self) -> bool:
+    def _aliases_link_local(self) -> bool:
         group = self._case.stream.group
         return not never_pruned(group)
 
@@ -316,7 +316,7 @@ class _PortRules:
         if self._port in self._tables.groups.get(case.group, ()):
             line = case.last_member_line(self._switch, self._port)
             why = f"{self._place} is a member port for {case.group}"
-            return why, self._still(line), rules.MEMBERS_AND_ROUTERS[self._protocol]
+            return why, self._entry_history(line), rules.MEMBERS_AND_ROUTERS[self._protocol]
         mac = multicast_mac(case.stream.group)
         alias = next(
             group
@@ -330,16 +330,16 @@ class _PortRules:
         line = case.last_member_line(self._switch, self._port, alias)
         return why, self._since(line), self._setting("lookup")
 
-    def _still(self, line: TableLine | None) -> Iterator[str]:
+    def _entry_history(self, line: TableLine | None) -> Iterator[str]:
         """Yield when the port became a member and, if the entry outlived its timeout, the active querier."""
         yield from self._since(line)
         lives_s, queries = self._config.membership_interval_s, self._case.queries(self._switch)
         if line is not None and lives_s and self._case.at_s - line.at_s > lives_s and queries:
             last = queries[-1]
-            who = f"{self._switch} itself" if last.sent else self._case.named(last.source)
-            yield f"queries from {who} keep the entry refreshed, most recently at {moment(last.at_s)}"
+            querier = f"{self._switch} itself" if last.sent else self._case.named(last.source)
+            yield f"queries from {querier} keep the entry refreshed, most recently at {moment(last.at_s)}"
 
-    def _refused(self) -> Finding:
+    def _source_excluded(self) -> Finding:
         case = self._case
         wanted = self._tables.filters.get((case.group, self._port), "")
         mode, _, sources = wanted.partition(" ")
@@ -348,7 +348,7 @@ class _PortRules:
         line = case.last_member_line(self._switch, self._port)
         return why, self._since(line), rules.SOURCES[self._protocol]
 
-    def _spared(self) -> Finding:
+    def _excluded_from_flooding(self) -> Finding:
         """Explain that ``no_unregistered_ports`` excludes the port from flooding."""
         if not self._plane.snooping:
             floods = "the switch is currently flooding all groups"
@@ -357,7 +357,7 @@ class _PortRules:
         else:
             floods = f"the switch floods {self._case.group} as an unregistered group"
         why = f"{floods}, but {self._place} is excluded from flooding (no_unregistered_ports)"
-        return why, self._lacking(), rules.SET_BY_SCENARIO
+        return why, self._why_not_egress(), rules.SET_BY_SCENARIO
 
     def _unregistered(self) -> Iterator[str]:
         """Yield when the port's membership ended, if it had one, and why flooding continues."""
@@ -367,7 +367,7 @@ class _PortRules:
         if self._config.flood_until is FloodUntil.ROUTER_PORT:
             yield f"{self._switch} floods unregistered groups until it learns a router port"
 
-    def _lacking(self) -> Iterator[str]:
+    def _why_not_egress(self) -> Iterator[str]:
         """Explain why the port is not among the datagram's egress ports.
 
         If the port lost its router port status after its membership, the loss of that status is the cause.

@@ -13,9 +13,9 @@ from multicast_harness.analysis.explanation.model import Explanation, Hop, HopKi
 from multicast_harness.analysis.explanation.rules import in_brackets
 from multicast_harness.analysis.observations.phrases import moment
 
-_SIGNS = {True: "ok", False: "STOP", None: "luck"}
+_MARKERS = {True: "ok", False: "STOP", None: "luck"}
 _NOT_REACHED = "--"
-_MOST_PASSING = 3
+_MAX_PASSING = 3
 """If more switches than this simply forward the datagram, only the first and last are shown."""
 _INDENT = " " * 6
 
@@ -78,7 +78,7 @@ def told(found: Explanation) -> tuple[Told, ...]:
 
 def _sign(hop: Hop, found: Explanation) -> str:
     """Return a hop's marker. A receiver is ``ok`` if the datagram reached its interface, even if unwanted."""
-    return "ok" if hop.kind is HopKind.RECEIVER and found.delivered else _SIGNS[hop.passes]
+    return "ok" if hop.kind is HopKind.RECEIVER and found.delivered else _MARKERS[hop.passes]
 
 
 def _reasons(hop: Hop) -> Iterator[str]:
@@ -108,10 +108,10 @@ def _shown(hops: Sequence[Hop], stop: Hop | None) -> list[Hop | int]:
     """Select the hops to display, skipping links without effect and replacing omitted switches by a count."""
     kept = [hop for hop in hops if hop.kind is not HopKind.CABLE or hop.why]
     passing = [hop for hop in kept if hop.kind is HopKind.SWITCH and hop is not stop]
-    hidden = passing[1:-1] if len(passing) > _MOST_PASSING else []
+    hidden = passing[1:-1] if len(passing) > _MAX_PASSING else []
     found: list[Hop | int] = []
     for hop in kept:
-        if not any(hop is one for one in hidden):
+        if not any(hop is omitted for omitted in hidden):
             found.append(hop)
         elif hop is hidden[0]:
             found.append(len(hidden))

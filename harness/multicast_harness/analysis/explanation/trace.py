@@ -118,16 +118,16 @@ def _hops(case: Case, number: int, delivered: bool | None) -> tuple[Hop, ...]:
 def hops_between(case: Case) -> Iterator[Hop]:
     """Yield the hops between the sender's and the receiver's interfaces, including any routers."""
     for within, crossing in networks(case):
-        yield from _within(within)
+        yield from _hops_in_network(within)
         if crossing is not None:
             yield router_hop(within, crossing)
 
 
-def _within(case: Case) -> Iterator[Hop]:
+def _hops_in_network(case: Case) -> Iterator[Hop]:
     """Yield the hops within one network, up to the receiver's interface or the next router."""
     cables = case.path_between()
     if not cables:
-        yield _nowhere(case)
+        yield _no_path_hop(case)
     for index, cable in enumerate(cables):
         yield _cable_hop(case, cable)
         if index + 1 < len(cables):
@@ -178,16 +178,19 @@ def _cable_hop(case: Case, cable: Cable) -> Hop:
     )
 
 
-def _nowhere(case: Case) -> Hop:
+def _no_path_hop(case: Case) -> Hop:
     """Return the hop for hosts in unconnected networks, which may be two VLANs of one physical network."""
     scene = case.scene
     here, there = scene.hosts[case.sender].switch, scene.hosts[case.receiver].switch
-    why, reasons = f"there is no layer 2 path from {here} to {there}", tuple(_apart(scene.plan, here, there))
+    why, reasons = (
+        f"there is no layer 2 path from {here} to {there}",
+        tuple(_why_unconnected(scene.plan, here, there)),
+    )
     cause = sentences(scene, *(reasons or (why,)))
     return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)
 
 
-def _apart(plan: Plan, here: str, there: str) -> Iterator[str]:
+def _why_unconnected(plan: Plan, here: str, there: str) -> Iterator[str]:
     near, far = plan.switch(here), plan.switch(there)
     if near.vlan != far.vlan:
         yield (

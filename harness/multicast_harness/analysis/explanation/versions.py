@@ -34,8 +34,8 @@ def unread_reports(case: Case, switch: str, port: str) -> Iterator[str]:
         return
     last = queries[-1]
     device = switch if last.sent else case.scene.device_with(last.source)
-    if device and (asked := unread_queries(case, switch, device)):
-        yield root_cause(f"{asked}, and hosts answer in the same version")
+    if device and (unsupported := unread_queries(case, switch, device)):
+        yield root_cause(f"{unsupported}, and hosts answer in the same version")
 
 
 def unread_queries(case: Case, switch: str, device: str) -> str:
@@ -50,9 +50,9 @@ def unread_queries(case: Case, switch: str, device: str) -> str:
     return f"{device} sends {_named(config, querier.version)} queries"
 
 
-def _too_new(config: SnoopingConfig, what: str) -> str:
+def _too_new(config: SnoopingConfig, report_kind: str) -> str:
     """Return a recorded report's version, such as ``IGMPv3``, if it is unsupported. Otherwise empty."""
-    version = int(what.removeprefix("report v"))
+    version = int(report_kind.removeprefix("report v"))
     return _named(config, version) if version > config.newest_version else ""
 
 

@@ -17,7 +17,7 @@ _BY_GROUP = "RFC 7348 section 4.2"
 
 def vxlan_of(case: Case, switch: str) -> PlanVxlan | None:
     """Return the VXLAN that a switch in the plan represents, or None for an ordinary switch."""
-    return next((one for one in case.scene.plan.vxlans if one.name == switch), None)
+    return next((vxlan for vxlan in case.scene.plan.vxlans if vxlan.name == switch), None)
 
 
 def vxlan_hop(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
@@ -25,7 +25,7 @@ def vxlan_hop(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
     to_many = case.stream.cast is Cast.MULTICAST
     sender, receiver = vxlan.hosts[came_in], vxlan.hosts[port]
     unknown = not to_many and not _know_each_other(case, vxlan, came_in, port)
-    stop = _stop(case, vxlan, came_in, port, to_many=to_many or unknown)
+    stop = _underlay_drop(case, vxlan, came_in, port, to_many=to_many or unknown)
     target = f"the underlay group {vxlan.group}" if to_many else receiver
     why = f"{sender} encapsulates the datagram and sends it to {target}"
     if unknown:
@@ -35,7 +35,7 @@ def vxlan_hop(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
     cause = sentences(case.scene, why)
     if stop is not None:
         lost = "may not reach" if stop.passes is None else "does not reach"
-        why, because = f"{why}, but the outer packet {lost} {receiver}", _words(stop)
+        why, because = f"{why}, but the outer packet {lost} {receiver}", _underlay_reasons(stop)
         underlay = f"the VXLAN traffic from {sender} {lost} {receiver} across the underlay network"
         cause = sentences(case.scene, underlay, stop.cause)
     return Hop(
@@ -53,7 +53,7 @@ def vxlan_hop(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
 def lost_on_vxlan(case: Case, switch: str, came_in: str, port: str) -> tuple[str, ...]:
     """Return the reasons why a VXLAN loses reports and queries between two ports. Empty if it does not."""
     vxlan = vxlan_of(case, switch)
-    stop = None if vxlan is None else _stop(case, vxlan, came_in, port, to_many=True)
+    stop = None if vxlan is None else _underlay_drop(case, vxlan, came_in, port, to_many=True)
     if vxlan is None or stop is None:
         return ()
     lost = "may not reach" if stop.passes is None else "do not reach"
@@ -62,24 +62,24 @@ def lost_on_vxlan(case: Case, switch: str, came_in: str, port: str) -> tuple[str
         f"underlay group {vxlan.group} {lost} {vxlan.hosts[port]}"
     )
     statement = sentences(case.scene, text, stop.cause)
-    return (root_cause(text, statement=statement, includes_effect=True), *_words(stop))
+    return (root_cause(text, statement=statement, includes_effect=True), *_underlay_reasons(stop))
 
 
 def _know_each_other(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> bool:
     """Return whether the VXLAN's group passes either way between two hypervisors, at the start or now."""
     return any(
-        _stop(replace(case, at_s=at_s), vxlan, one, other, to_many=True) is None
+        _underlay_drop(replace(case, at_s=at_s), vxlan, near, other, to_many=True) is None
         for at_s in (0.0, case.at_s)
-        for one, other in ((came_in, port), (port, came_in))
+        for near, other in ((came_in, port), (port, came_in))
     )
 
 
-def _words(stop: Hop) -> tuple[str, ...]:
+def _underlay_reasons(stop: Hop) -> tuple[str, ...]:
     has_subject = stop.kind in {HopKind.CABLE, HopKind.SWITCH}
     return (stop.why if has_subject else f"{stop.device} {stop.why}", *stop.because)
 
 
-def _stop(case: Case, vxlan: PlanVxlan, came_in: str, port: str, *, to_many: bool) -> Hop | None:
+def _underlay_drop(case: Case, vxlan: PlanVxlan, came_in: str, port: str, *, to_many: bool) -> Hop | None:
     """Return the first underlay hop that does not reliably pass the outer packet, or None."""
     stream = case.scene.plan.stream(vxlan.stream)
     if not to_many:

@@ -187,13 +187,13 @@ class Domain:
     def shares_mac(self) -> bool:
         """Whether an evaluated group has the MAC address of another group."""
         own = {multicast_mac(group) for group in self.groups}
-        heard = {stream.group for stream in self._plan.streams} | {
+        all_groups = {stream.group for stream in self._plan.streams} | {
             tool.heard_group for tool in self._plan.tools
         }
         return (
             len(own) < len(self.groups)
             or any(mac.startswith(_LINK_LOCAL_MACS) for mac in own)
-            or any(multicast_mac(group) in own for group in heard - self.groups if group.is_multicast)
+            or any(multicast_mac(group) in own for group in all_groups - self.groups if group.is_multicast)
         )
 
     @cached_property

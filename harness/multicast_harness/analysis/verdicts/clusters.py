@@ -27,15 +27,15 @@ def find_cluster(history: History, expectation: ExpectCluster, slack_s: float = 
     wrong = tuple(_differences(history, expectation, cluster, expectation.at_s))
     got = f"{at}: {'; '.join(wrong) or 'as expected'}"
     everybody = frozenset(cluster.hosts)
-    if not wrong or (slack_s and _held_near(history, expectation, cluster, slack_s)):
+    if not wrong or (slack_s and _matches_near(history, expectation, cluster, slack_s)):
         return Finding(
             status=Status.PASSED,
             expected=expected,
             got=got,
-            rests_on_absence=_wants_parts(expectation, cluster),
+            rests_on_absence=_expects_split(expectation, cluster),
             receivers=everybody,
         )
-    if _held_near(history, expectation, cluster, history.guard_s):
+    if _matches_near(history, expectation, cluster, history.guard_s):
         got = f"{got}, but the ring changed too close to that time for a reliable result"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
     first = None if expectation.whole is False else _first_lost(history, cluster, expectation.at_s)
@@ -45,7 +45,7 @@ def find_cluster(history: History, expectation: ExpectCluster, slack_s: float = 
         got=got,
         conclusion=_conclusion(history, expectation, cluster, first),
         first=first,
-        only_lost=not _is_more(history, expectation, cluster),
+        only_lost=not _has_excess_members(history, expectation, cluster),
         receivers=everybody,
     )
 
@@ -64,14 +64,14 @@ def _conclusion(
     return f'The cluster "{cluster.name}" starts losing {cast} messages after {after} and {state}.'
 
 
-def _wants_parts(expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
+def _expects_split(expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
     """Return whether the expectation requires a broken ring, which drops on the test host can also cause."""
     parts = any(len(members) < len(cluster.hosts) for _, members in expectation.members or ())
     broken = expectation.new_rings is not None and expectation.new_rings[0] > 0
     return expectation.whole is False or parts or broken
 
 
-def _is_more(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
+def _has_excess_members(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
     """Return whether unexpected nodes share a ring or have quorum. Packet loss cannot cause this."""
     rings = {
         node: frozenset(history.clusters.members(cluster.number, node, expectation.at_s))
@@ -111,22 +111,26 @@ def _first_lost(history: History, cluster: PlanCorosync, at_s: float) -> Violati
                 pair = Pair(
                     stream=stream, sender=sender, receiver=receiver, parts=(), judged=flow.count - start
                 )
-                what = _STOPPED if start else "messages do not arrive"
+                description = _STOPPED if start else "messages do not arrive"
                 missing = row.count(0, lost, first_due(stream, at_s))
-                found.append((missing, Violation(pair=pair, number=number, arrived=False, what=what)))
-    earliest_s = min((one.at_s for _, one in found), default=0.0)
-    near = [one for one in found if one[1].at_s <= earliest_s + cluster.period_s + cluster.uneven_s]
-    return max(near, key=lambda one: one[0], default=(0, None))[1]
+                found.append((missing, Violation(pair=pair, number=number, arrived=False, what=description)))
+    earliest_s = min((violation.at_s for _, violation in found), default=0.0)
+    near = [entry for entry in found if entry[1].at_s <= earliest_s + cluster.period_s + cluster.uneven_s]
+    return max(near, key=lambda entry: entry[0], default=(0, None))[1]
 
 
 def _cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:
-    found = next(one for one in history.plan.tools if one.number == expectation.tool)
+    found = next(
+        planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
+    )
     if not isinstance(found, PlanCorosync):
         raise TypeError(f"the tool {found.name} is not a corosync cluster")
     return found
 
 
-def _held_near(history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float) -> bool:
+def _matches_near(
+    history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
+) -> bool:
     from_s, until_s = expectation.at_s - slack_s, expectation.at_s + slack_s
     moments = (from_s, *sorted(_changes(history, cluster, from_s, until_s)))
     return any(not any(_differences(history, expectation, cluster, at_s)) for at_s in moments)
@@ -156,11 +160,11 @@ def _differences(
     rings = {node: history.clusters.members(cluster.number, node, at_s) for node in cluster.hosts}
     is_whole = all(set(members) == set(cluster.hosts) for members in rings.values())
     if expectation.whole is not None and expectation.whole is not is_whole:
-        yield "all nodes are in one ring" if is_whole else "; ".join(_in_words(rings))
+        yield "all nodes are in one ring" if is_whole else "; ".join(_describe_rings(rings))
     wrong = {
         node: rings[node] for node, members in expectation.members or () if set(rings[node]) != set(members)
     }
-    yield from _in_words(wrong)
+    yield from _describe_rings(wrong)
     if expectation.quorate is not None:
         found = tuple(node for node, members in rings.items() if cluster.is_quorate(members))
         if set(found) != set(expectation.quorate):
@@ -177,7 +181,7 @@ def _changes(history: History, cluster: PlanCorosync, from_s: float, until_s: fl
     return tuple(at_s for changes in found for at_s in changes)
 
 
-def _in_words(rings: dict[str, tuple[str, ...]]) -> Iterator[str]:
+def _describe_rings(rings: dict[str, tuple[str, ...]]) -> Iterator[str]:
     """Yield a description of each distinct ring, with the nodes that report it."""
     by_ring: dict[tuple[str, ...], list[str]] = {}
     for node, members in rings.items():

@@ -76,11 +76,13 @@ def _got(least: float, losses: Sequence[tuple[Pair, int]], violations: Sequence[
             f"{judged - missing} of {phrases.count(judged, 'datagram')} arrived across {total}, as expected"
         )
     if least >= 1:
-        last_s = max(one.pair.stream.sent_at(one.pair.last_heard() or 0) for one in violations)
+        last_s = max(
+            violation.pair.stream.sent_at(violation.pair.last_heard() or 0) for violation in violations
+        )
         return f"{len(violations)} of {total} received datagrams, most recently at {phrases.moment(last_s)}"
-    bad = {id(one.pair) for one in violations}
+    bad = {id(violation.pair) for violation in violations}
     wrong = [(pair, missing) for pair, missing in losses if id(pair) in bad]
-    sign = -1 if all(one.arrived for one in violations) else 1
+    sign = -1 if all(violation.arrived for violation in violations) else 1
     pair, missing = max(wrong, key=lambda entry: sign * entry[1] / entry[0].judged)
     kind = "lost datagrams" if least <= 0 else "had a loss outside this range"
     return (
@@ -98,7 +100,7 @@ def find_matrix(history: History, expectation: ExpectMatrix) -> Finding:
     expected = f"delivery matches the expected matrix {phrases.window(subject.from_s, subject.until_s)}"
     selection = select(history, subject)
     if nothing := unanswerable(selection, subject, expected, demands=False):
-        return _refused(nothing, selection, hears)
+        return _fail_if_rejected(nothing, selection, hears)
     violations = []
     for pair in selection.pairs:
         missing = pair.missing()
@@ -113,17 +115,17 @@ def find_matrix(history: History, expectation: ExpectMatrix) -> Finding:
         expected=expected,
         got=_got_matrix(selection, violations),
         rests_on_absence=any(pair.receiver not in hears[pair.sender] for pair in selection.pairs),
-        unjudged=_unjudged_cells(selection, hears) or unjudged(selection, subject, demands=False),
+        unjudged=_unevaluated_cells(selection, hears) or unjudged(selection, subject, demands=False),
     )
-    return _refused(finding, selection, hears)
+    return _fail_if_rejected(finding, selection, hears)
 
 
-def _refused(finding: Finding, selection: Selection, hears: dict[str, frozenset[str]]) -> Finding:
+def _fail_if_rejected(finding: Finding, selection: Selection, hears: dict[str, frozenset[str]]) -> Finding:
     """Mark the finding as failed if the kernel rejected datagrams that should have been delivered."""
-    refused = [one for one in selection.silent if one.error and hears[one.sender]]
+    refused = [source for source in selection.silent if source.error and hears[source.sender]]
     if not refused:
         return finding
-    senders = tuple(dict.fromkeys(one.sender for one in refused))
+    senders = tuple(dict.fromkeys(source.sender for source in refused))
     rejected = rejected_by_kernel(senders, refused[0].error, finding.expected)
     return replace(
         finding,
@@ -135,7 +137,7 @@ def _refused(finding: Finding, selection: Selection, hears: dict[str, frozenset[
     )
 
 
-def _unjudged_cells(selection: Selection, hears: dict[str, frozenset[str]]) -> str:
+def _unevaluated_cells(selection: Selection, hears: dict[str, frozenset[str]]) -> str:
     judged = {(pair.sender, pair.receiver) for pair in selection.pairs}
     lacking = tuple(
         f"{sender} -> {name}"
@@ -150,7 +152,7 @@ def _got_matrix(selection: Selection, violations: Sequence[Violation]) -> str:
     total = phrases.count(len(selection.pairs), "pair")
     if not violations:
         return f"delivery matches the matrix for {total}"
-    too_much = sum(one.arrived for one in violations)
+    too_much = sum(violation.arrived for violation in violations)
     parts = []
     if len(violations) > too_much:
         parts.append(f"{len(violations) - too_much} lost datagrams")

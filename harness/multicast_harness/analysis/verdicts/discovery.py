@@ -16,7 +16,7 @@ from multicast_harness.plan.workloads.discovery import PlanDiscovery
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Wrong:
+class _Mismatch:
     """A node that discovered ``peer`` unexpectedly, or failed to discover it in time."""
 
     host: str
@@ -29,10 +29,10 @@ class _Wrong:
 def find_found(history: History, expectation: ExpectFound, slack_s: float = 0.0) -> Finding:
     """Check that each node discovered the expected peers, with a timing tolerance of ``slack_s``."""
     tool = _tool(history, expectation)
-    wrong = tuple(_wrong(history, expectation, tool, slack_s))
+    wrong = tuple(_mismatches(history, expectation, tool, slack_s))
     within = f"within {phrases.moment(expectation.within_s)}"
     expected = f"{phrases.names(expectation.hosts)} discover{'s' * (len(expectation.hosts) == 1)} "
-    expected += f"{_whom(expectation, tool)} {within}"
+    expected += f"{_describe_peers(expectation, tool)} {within}"
     if not wrong:
         return Finding(
             status=Status.PASSED,
@@ -41,12 +41,12 @@ def find_found(history: History, expectation: ExpectFound, slack_s: float = 0.0)
             rests_on_absence=not expectation.others,
             receivers=frozenset(tool.hosts),
         )
-    missing = [one for one in wrong if not one.found]
-    affected = phrases.listed(one.host for one in missing or wrong)
+    missing = [failure for failure in wrong if not failure.found]
+    affected = phrases.listed(failure.host for failure in missing or wrong)
     return Finding(
         status=Status.FAILED,
         expected=expected,
-        got="; ".join(_in_words(wrong)),
+        got="; ".join(_describe_mismatches(wrong)),
         conclusion=f"Discovery does not find all expected peers {within} on {affected}."
         if missing
         else f"Discovery finds unexpected peers on {affected}.",
@@ -57,15 +57,17 @@ def find_found(history: History, expectation: ExpectFound, slack_s: float = 0.0)
 
 
 def _tool(history: History, expectation: ExpectFound) -> PlanDiscovery:
-    found = next(one for one in history.plan.tools if one.number == expectation.tool)
+    found = next(
+        planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
+    )
     if not isinstance(found, PlanDiscovery):
         raise TypeError(f"the tool {found.name} does not perform node discovery")
     return found
 
 
-def _wrong(
+def _mismatches(
     history: History, expectation: ExpectFound, tool: PlanDiscovery, slack_s: float
-) -> Iterator[_Wrong]:
+) -> Iterator[_Mismatch]:
     for host in expectation.hosts:
         wanted = expectation.others or tool.hosts
         for peer in (name for name in wanted if name != host):
@@ -74,17 +76,17 @@ def _wrong(
                 continue
             found = after_s <= expectation.within_s
             if found is not bool(expectation.others):
-                yield _Wrong(host=host, peer=peer, found=found, after_s=after_s)
+                yield _Mismatch(host=host, peer=peer, found=found, after_s=after_s)
 
 
 def heard_at_s(history: History, tool: PlanDiscovery, host: str, peer: str) -> float:
     """Return when a node first received a request or reply from a peer. Return infinity if it never did."""
-    heard = (history.tools.heard(tool.number, host, cast.value).get(peer) for cast in Cast)
-    moments = (one.first_s for one in heard if one is not None and one.first_s is not None)
+    by_cast = (history.tools.heard(tool.number, host, cast.value).get(peer) for cast in Cast)
+    moments = (answers.first_s for answers in by_cast if answers is not None and answers.first_s is not None)
     return min(moments, default=math.inf)
 
 
-def _whom(expectation: ExpectFound, tool: PlanDiscovery) -> str:
+def _describe_peers(expectation: ExpectFound, tool: PlanDiscovery) -> str:
     if not expectation.others:
         return "no peers"
     others = {peer for host in expectation.hosts for peer in expectation.others if peer != host}
@@ -92,18 +94,20 @@ def _whom(expectation: ExpectFound, tool: PlanDiscovery) -> str:
     return "all peers" if others == everybody else phrases.names(expectation.others)
 
 
-def _in_words(wrong: tuple[_Wrong, ...]) -> Iterator[str]:
+def _describe_mismatches(wrong: tuple[_Mismatch, ...]) -> Iterator[str]:
     """Yield descriptions of the missing and unexpected discoveries of each node."""
-    for host in dict.fromkeys(one.host for one in wrong):
-        never = tuple(one.peer for one in wrong if one.host == host and math.isinf(one.after_s))
+    for host in dict.fromkeys(failure.host for failure in wrong):
+        never = tuple(
+            failure.peer for failure in wrong if failure.host == host and math.isinf(failure.after_s)
+        )
         if never:
             yield f"{host} never discovered {phrases.listed(never, most=9)}"
-        for one in wrong:
-            if one.host == host and not math.isinf(one.after_s):
-                yield f"{host} discovered {one.peer} after {phrases.moment(one.after_s)}"
+        for failure in wrong:
+            if failure.host == host and not math.isinf(failure.after_s):
+                yield f"{host} discovered {failure.peer} after {phrases.moment(failure.after_s)}"
 
 
-def _lost(history: History, tool: PlanDiscovery, missing: _Wrong) -> Violation | None:
+def _lost(history: History, tool: PlanDiscovery, missing: _Mismatch) -> Violation | None:
     """Return the first message lost between two nodes: the request or, if that arrived, the reply."""
     host, peer = missing.host, missing.peer
     number = tool.first_question(host) - 1
@@ -121,5 +125,5 @@ def _lost(history: History, tool: PlanDiscovery, missing: _Wrong) -> Violation |
     if stream is None:
         return None
     pair = Pair(stream=stream, sender=sender, receiver=receiver, parts=(), judged=1)
-    what = "request lost" if cast is Cast.MULTICAST else "reply lost"
-    return Violation(pair=pair, number=number, arrived=False, what=what)
+    description = "request lost" if cast is Cast.MULTICAST else "reply lost"
+    return Violation(pair=pair, number=number, arrived=False, what=description)

@@ -82,9 +82,9 @@ def unanswerable(selection: Selection, subject: Subject, expected: str, *, deman
     Set ``demands`` if the expectation requires delivery. A sender whose datagrams the kernel rejected then
     counts as a failure.
     """
-    silent = [one for one in selection.silent if one.error]
+    silent = [source for source in selection.silent if source.error]
     if silent and demands:
-        senders = tuple(dict.fromkeys(one.sender for one in silent))
+        senders = tuple(dict.fromkeys(source.sender for source in silent))
         return rejected_by_kernel(senders, silent[0].error, expected)
     span = phrases.window(subject.from_s, subject.until_s)
     if not selection.due:
@@ -106,7 +106,7 @@ def unanswerable(selection: Selection, subject: Subject, expected: str, *, deman
 def unjudged(selection: Selection, subject: Subject, *, demands: bool) -> str:
     """Describe the requested hosts that could not be evaluated. Return an empty string if there are none."""
     if demands and selection.silent:
-        silent = tuple(dict.fromkeys(one.sender for one in selection.silent))
+        silent = tuple(dict.fromkeys(source.sender for source in selection.silent))
         return f"{phrases.names(silent)} sent nothing"
     if subject.audience is Audience.NAMED:
         judged = {pair.receiver for pair in selection.pairs}
@@ -134,16 +134,16 @@ def compose(
         status = Status.FAILED
     elif unjudged:
         status, got = Status.INCONCLUSIVE, f"{got}, but {unjudged}"
-    concerned = [one.pair for one in violations] if violations else selection.pairs
+    concerned = [impairment.pair for impairment in violations] if violations else selection.pairs
     return Finding(
         status=status,
         expected=expected,
         got=got,
         conclusion=delivery_conclusion(selection, violations) if violations else "",
         matrix=matrix_of(selection, violations),
-        first=min(violations, key=lambda one: one.at_s, default=None),
+        first=min(violations, key=lambda violation: violation.at_s, default=None),
         rests_on_absence=rests_on_absence,
-        only_lost=bool(violations) and not any(one.arrived for one in violations),
+        only_lost=bool(violations) and not any(violation.arrived for violation in violations),
         receivers=frozenset(pair.receiver for pair in concerned),
     )
 
@@ -161,7 +161,7 @@ def matrix_of(selection: Selection, violations: Sequence[Violation]) -> Matrix |
     hearing = {receiver for _, receiver in sums}
     receivers = tuple(host for host in selection.hosts if host in hearing)
     rows = tuple(tuple(_cell(sums.get((sender, host))) for host in receivers) for sender in senders)
-    wrong = {(one.pair.sender, one.pair.receiver) for one in violations}
+    wrong = {(violation.pair.sender, violation.pair.receiver) for violation in violations}
     return Matrix(
         senders=senders,
         receivers=receivers,

@@ -82,8 +82,10 @@ def overflowed(history: History, slack_s: float) -> str:
     """
     plan = history.plan
     ends = (*plan.impaired, *(end for action in plan.actions for end in action.impaired))
-    queues = [one.queue_bytes for end in ends for one in end.impairments if one.rate_bit_s]
-    bytes_s = sum(len(one.senders) * (one.size + _HEADERS) / one.period_s for one in plan.streams)
+    queues = [
+        impairment.queue_bytes for end in ends for impairment in end.impairments if impairment.rate_bit_s
+    ]
+    bytes_s = sum(len(stream.senders) * (stream.size + _HEADERS) / stream.period_s for stream in plan.streams)
     if not queues or bytes_s * slack_s < min(queues) / 2:
         return ""
     return f"{scheduling_delay(slack_s)}, and the resulting burst may have overflowed a rate-limited link"
@@ -95,7 +97,9 @@ def outlasted_token(history: History, expectation: Expectation, slack_s: float) 
         return ""
     from multicast_harness.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
-    cluster = next(one for one in history.plan.tools if one.number == expectation.tool)
+    cluster = next(
+        planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
+    )
     assert isinstance(cluster, PlanCorosync)
     if slack_s < cluster.token_s:
         return ""

@@ -93,7 +93,7 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
             expectation=expectation, status=Status.INCONCLUSIVE, expected=finding.expected, got=too_short
         )
     status, machine = finding.status, ""
-    if doubt := _doubt(history, expectation, finding):
+    if doubt := _host_interference(history, expectation, finding):
         status, machine = Status.INCONCLUSIVE, f"{doubt}, so the result is inconclusive"
     first, cause = finding.first, finding.cause
     explanation: Explanation | None = None
@@ -163,7 +163,7 @@ def _too_short(history: History, expectation: Expectation) -> str:
     return f"the run ended at {ended_at} ({how}{why}), but the expectation needs data up to {needed}"
 
 
-def _doubt(history: History, expectation: Expectation, finding: Finding) -> str:
+def _host_interference(history: History, expectation: Expectation, finding: Finding) -> str:
     """Describe drops or delays on the test host that could have caused the finding.
 
     Empty if there are none.

@@ -51,7 +51,7 @@ def find_load(history: History, expectation: ExpectLoad) -> Finding:
 
 
 def _got(shares: dict[str, tuple[float, int, int]], most: float, violations: list[Violation]) -> str:
-    wrong = dict.fromkeys(one.pair.receiver for one in violations)
+    wrong = dict.fromkeys(violation.pair.receiver for violation in violations)
     lowest = bool(violations) and not violations[0].arrived
     if not violations:
         lowest = most >= 1

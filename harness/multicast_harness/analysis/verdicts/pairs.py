@@ -122,7 +122,7 @@ def select(history: History, subject: Subject, *, unasked: bool = False) -> Sele
     for number in subject.streams:
         stream = history.plan.stream(number)
         wanted = due(stream, subject.from_s, min(subject.until_s, history.plan.duration_s))
-        chooser = _Chooser(history, stream, subject, unasked=unasked)
+        chooser = _ReceiverSelector(history, stream, subject, unasked=unasked)
         for sender in subject.senders:
             if sender not in stream.senders:
                 continue
@@ -148,7 +148,7 @@ def _silent(stream: PlanStream, sender: str, wanted: Spans, flow: Flow) -> Silen
     return Silent(stream=stream, sender=sender, due=size(wanted), error=next(errors, ""))
 
 
-class _Chooser:
+class _ReceiverSelector:
     """Selects the receivers of one stream, caching the results that do not depend on the sender."""
 
     def __init__(self, history: History, stream: PlanStream, subject: Subject, *, unasked: bool) -> None:

@@ -24,7 +24,7 @@ def find_queries(history: History, expectation: ExpectQueries, slack_s: float = 
     least, most = expectation.count
     window = phrases.window(expectation.from_s, expectation.until_s)
     number = phrases.number_bounds(least, most)
-    expected = f"{number} {_meant(expectation)} at {phrases.names(expectation.hosts)} {window}"
+    expected = f"{number} {_describe_expected(expectation)} at {phrases.names(expectation.hosts)} {window}"
     hosts = frozenset(expectation.hosts)
     if unheard := tuple(host for host in expectation.hosts if host not in history.plan.asked_hosts):
         got = f"this run did not record queries at {phrases.names(unheard)}"
@@ -38,7 +38,7 @@ def find_queries(history: History, expectation: ExpectQueries, slack_s: float = 
             rests_on_absence=least == 0,
             receivers=hosts,
         )
-    got = "; ".join(f"{host} {_instead(history, expectation, host)}" for host in wrong)
+    got = "; ".join(f"{host} {_describe_received(history, expectation, host)}" for host in wrong)
     if slack_s and all(_holds(history, expectation, host, slack_s) for host in wrong):
         return Finding(status=Status.PASSED, expected=expected, got=got)
     if all(_holds(history, expectation, host, history.guard_s) for host in wrong):
@@ -50,7 +50,7 @@ def find_queries(history: History, expectation: ExpectQueries, slack_s: float = 
         status=Status.FAILED,
         expected=expected,
         got=got,
-        conclusion=f"{amount} {_meant(expectation)} reach {phrases.listed(wrong)}.",
+        conclusion=f"{amount} {_describe_expected(expectation)} reach {phrases.listed(wrong)}.",
         cause=_cause(history, expectation, wrong),
         only_lost=too_few,
         receivers=frozenset(wrong),
@@ -67,7 +67,7 @@ def _cause(history: History, expectation: ExpectQueries, hosts: Sequence[str]) -
     reasons = (
         reason
         for host in hosts
-        if all(query.group for query in _came(history, expectation, host, 0.0))
+        if all(query.group for query in _received(history, expectation, host, 0.0))
         for reason in why_not_asked(scene, host, expectation.dialect, expectation.until_s)
     )
     return sentences(scene, *reasons)
@@ -81,20 +81,20 @@ def _holds(history: History, expectation: ExpectQueries, host: str, slack_s: flo
 
 
 def _count(history: History, expectation: ExpectQueries, host: str, wider_s: float) -> int:
-    return sum(_is_meant(one, expectation) for one in _came(history, expectation, host, wider_s))
+    return sum(_matches(query, expectation) for query in _received(history, expectation, host, wider_s))
 
 
-def _came(history: History, expectation: ExpectQueries, host: str, wider_s: float) -> Sequence[Queried]:
+def _received(history: History, expectation: ExpectQueries, host: str, wider_s: float) -> Sequence[Queried]:
     """Return the protocol's queries that a host received in the window, padded by ``wider_s``."""
     from_s, until_s = expectation.from_s - wider_s, expectation.until_s + wider_s
     return [
-        one
-        for one in history.queries.get(host, ())
-        if one.protocol == expectation.dialect.value and from_s <= one.at_s < until_s
+        query
+        for query in history.queries.get(host, ())
+        if query.protocol == expectation.dialect.value and from_s <= query.at_s < until_s
     ]
 
 
-def _is_meant(query: Queried, expectation: ExpectQueries) -> bool:
+def _matches(query: Queried, expectation: ExpectQueries) -> bool:
     addresses = expectation.addresses
     return (
         query.group == str(expectation.group or "")
@@ -103,7 +103,7 @@ def _is_meant(query: Queried, expectation: ExpectQueries) -> bool:
     )
 
 
-def _meant(expectation: ExpectQueries) -> str:
+def _describe_expected(expectation: ExpectQueries) -> str:
     """Describe the expected queries, for example ``IGMPv3 general queries from r1``."""
     kind = f"queries for {expectation.group}" if expectation.group else "general queries"
     version = "" if expectation.version is None else f"v{expectation.version}"
@@ -111,14 +111,14 @@ def _meant(expectation: ExpectQueries) -> str:
     return f"{expectation.dialect.name}{version} {kind}{source}"
 
 
-def _instead(history: History, expectation: ExpectQueries, host: str) -> str:
+def _describe_received(history: History, expectation: ExpectQueries, host: str) -> str:
     """Describe how many matching queries arrived, and any other queries for the same group.
 
     For example: ``received no matching queries, plus 3 IGMPv2 queries from r2 (10.77.255.2)``.
     """
     scene, group = Scene(history), str(expectation.group or "")
-    found = [one for one in _came(history, expectation, host, 0.0) if one.group == group]
-    others = Counter(_kind(one, scene) for one in found if not _is_meant(one, expectation))
+    found = [query for query in _received(history, expectation, host, 0.0) if query.group == group]
+    others = Counter(_kind(query, scene) for query in found if not _matches(query, expectation))
     matching = len(found) - others.total()
     received = f"received {_queries(matching, 'matching')}"
     rest = " and ".join(

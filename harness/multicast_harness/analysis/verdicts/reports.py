@@ -45,7 +45,7 @@ class _Report:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Wrong:
+class _OutOfRange:
     """A statistic that is out of bounds. ``arrived`` is True if a received reply caused this."""
 
     report: _Report
@@ -59,7 +59,9 @@ def find_report(history: History, expectation: ExpectReport, slack_s: float = 0.
     ``slack_s`` is the scheduling delay to tolerate. Each report may be off by the number of requests due in
     that time.
     """
-    tool = next(one for one in history.plan.tools if one.number == expectation.tool)
+    tool = next(
+        planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
+    )
     expected = _expected(expectation, tool)
     reports = tuple(_reports(history, expectation))
     going_on = [host for host in expectation.hosts if history.tools.ended(tool.number, host) is None]
@@ -69,21 +71,23 @@ def find_report(history: History, expectation: ExpectReport, slack_s: float = 0.
         return Finding(status=Status.FAILED, expected=expected, got=got, conclusion=conclusion)
     missed = math.ceil(slack_s / _period_s(history, expectation)) + 1 if slack_s else 0
     wrong = [
-        one
+        failure
         for report in reports
-        for one in _wrong_of(report, _loosened(expectation, report, slack_s, missed))
+        for failure in _out_of_range(report, _loosened(expectation, report, slack_s, missed))
     ]
     statuses = list(_wrong_statuses(history, expectation))
-    violations = [_violation(history, expectation, tool, one) for one in wrong if one.report.peer]
+    violations = [
+        _violation(history, expectation, tool, violation) for violation in wrong if violation.report.peer
+    ]
     return Finding(
         status=Status.FAILED if wrong or statuses else Status.PASSED,
         expected=expected,
         got=_got(reports, wrong, statuses, expectation),
         conclusion=_conclusion(expectation, tool, wrong) if wrong or statuses else "",
         matrix=_matrix(reports, wrong),
-        first=min(violations, key=lambda one: one.at_s, default=None),
+        first=min(violations, key=lambda violation: violation.at_s, default=None),
         rests_on_absence=_rests_on_absence(expectation),
-        only_lost=bool(wrong) and not any(one.arrived for one in wrong),
+        only_lost=bool(wrong) and not any(failure.arrived for failure in wrong),
         receivers=frozenset(expectation.hosts),
     )
 
@@ -97,31 +101,31 @@ def _reports(history: History, expectation: ExpectReport) -> Iterator[_Report]:
         by_peer = log.heard(number, host, expectation.cast)
         if not expectation.peers:
             yield _Report(
-                host=host, peer="", asked=0, heard=_together(by_peer.values()), loss=0.0, missing=()
+                host=host, peer="", asked=0, heard=_merge_replies(by_peer.values()), loss=0.0, missing=()
             )
         for peer in expectation.peers:
             if peer == host:
                 continue
-            heard, asked = by_peer.get(peer, PeerAnswers()), log.requests(number, host, peer)
+            replies, requests = by_peer.get(peer, PeerAnswers()), log.requests(number, host, peer)
             yield _Report(
                 host=host,
                 peer=peer,
-                asked=heard.sent(asked),
-                heard=heard,
-                loss=heard.loss(asked),
-                missing=subtract(asked, heard.answers),
+                asked=replies.sent(requests),
+                heard=replies,
+                loss=replies.loss(requests),
+                missing=subtract(requests, replies.answers),
             )
 
 
-def _together(parts: Iterable[PeerAnswers]) -> PeerAnswers:
+def _merge_replies(parts: Iterable[PeerAnswers]) -> PeerAnswers:
     """Merge the replies that a listener received from all senders."""
     whole = PeerAnswers()
-    for one in parts:
-        whole.duplicates += one.duplicates
-        whole.distances |= one.distances
-        whole.sizes |= one.sizes
-        if one.last_s is not None:
-            whole.last_s = one.last_s if whole.last_s is None else max(whole.last_s, one.last_s)
+    for part in parts:
+        whole.duplicates += part.duplicates
+        whole.distances |= part.distances
+        whole.sizes |= part.sizes
+        if part.last_s is not None:
+            whole.last_s = part.last_s if whole.last_s is None else max(whole.last_s, part.last_s)
     return whole
 
 
@@ -148,37 +152,37 @@ def _loosened(expectation: ExpectReport, report: _Report, slack_s: float, missed
     )
 
 
-def _wrong_of(report: _Report, expectation: ExpectReport) -> Iterator[_Wrong]:
-    heard = report.heard
+def _out_of_range(report: _Report, expectation: ExpectReport) -> Iterator[_OutOfRange]:
+    replies = report.heard
     if expectation.loss is not None:
         yield from _wrong_loss(report, expectation.loss)
-    duplicates = heard.duplicates if heard.figures is None else heard.figures.duplicates
+    duplicates = replies.duplicates if replies.figures is None else replies.figures.duplicates
     if expectation.duplicates is not None and not _within(duplicates, expectation.duplicates):
-        what = f"{phrases.count(duplicates, 'duplicate')}"
-        yield _Wrong(report=report, what=what, arrived=duplicates > expectation.duplicates[1])
+        description = f"{phrases.count(duplicates, 'duplicate')}"
+        yield _OutOfRange(report=report, what=description, arrived=duplicates > expectation.duplicates[1])
     if expectation.first is not None:
-        yield from _wrong_number(report, "first reply", heard.first, expectation.first)
-    if expectation.last_s is not None and not _in_time(heard.last_s, expectation.last_s):
-        what = (
+        yield from _wrong_number(report, "first reply", replies.first, expectation.first)
+    if expectation.last_s is not None and not _in_time(replies.last_s, expectation.last_s):
+        description = (
             "no reply arrived"
-            if heard.last_s is None
-            else f"the last reply arrived at {phrases.moment(heard.last_s)}"
+            if replies.last_s is None
+            else f"the last reply arrived at {phrases.moment(replies.last_s)}"
         )
-        late = heard.last_s is not None and heard.last_s > expectation.last_s[1]
-        yield _Wrong(report=report, what=what, arrived=late)
+        late = replies.last_s is not None and replies.last_s > expectation.last_s[1]
+        yield _OutOfRange(report=report, what=description, arrived=late)
     if expectation.distance is not None:
-        for hops in sorted(heard.distances) or (None,):
+        for hops in sorted(replies.distances) or (None,):
             yield from _wrong_number(report, "distance", hops, expectation.distance)
     if expectation.size is not None:
-        yield from _wrong_number(report, "size", max(heard.sizes, default=None), expectation.size)
+        yield from _wrong_number(report, "size", max(replies.sizes, default=None), expectation.size)
 
 
-def _wrong_loss(report: _Report, bounds: tuple[float, float]) -> Iterator[_Wrong]:
+def _wrong_loss(report: _Report, bounds: tuple[float, float]) -> Iterator[_OutOfRange]:
     least, most = bounds
     if report.loss > most + _ROUNDING:
-        yield _Wrong(report=report, what=_lost(report), arrived=False)
+        yield _OutOfRange(report=report, what=_lost(report), arrived=False)
     elif report.loss < least - _ROUNDING:
-        yield _Wrong(report=report, what=_lost(report), arrived=True)
+        yield _OutOfRange(report=report, what=_lost(report), arrived=True)
 
 
 def _lost(report: _Report) -> str:
@@ -191,11 +195,13 @@ def _lost(report: _Report) -> str:
     return f"{lost} of {report.asked} {replies} lost ({phrases.share(report.loss)}){ended}"
 
 
-def _wrong_number(report: _Report, name: str, value: int | None, bounds: tuple[int, int]) -> Iterator[_Wrong]:
+def _wrong_number(
+    report: _Report, name: str, value: int | None, bounds: tuple[int, int]
+) -> Iterator[_OutOfRange]:
     if value is None:
-        yield _Wrong(report=report, what=f"no value for {name} because nothing arrived", arrived=False)
+        yield _OutOfRange(report=report, what=f"no value for {name} because nothing arrived", arrived=False)
     elif not _within(value, bounds):
-        yield _Wrong(report=report, what=f"{name} {value}", arrived=True)
+        yield _OutOfRange(report=report, what=f"{name} {value}", arrived=True)
 
 
 def _within(value: int, bounds: tuple[int, int]) -> bool:
@@ -224,13 +230,13 @@ def _rests_on_absence(expectation: ExpectReport) -> bool:
 # --- evidence ---------------------------------------------------------------------------------------------
 
 
-def _violation(history: History, expectation: ExpectReport, tool: PlanTool, wrong: _Wrong) -> Violation:
+def _violation(history: History, expectation: ExpectReport, tool: PlanTool, wrong: _OutOfRange) -> Violation:
     """Return the datagram that demonstrates the failure.
 
     This is the multicast reply, or the unicast exchange that it depends on if that failed too.
     """
     report = wrong.report
-    number = _telling(report, arrived=wrong.arrived)
+    number = _representative_number(report, arrived=wrong.arrived)
     stream = history.answers(tool.number, Cast.MULTICAST)
     sender, receiver = report.peer, report.host
     by_unicast = history.answers(tool.number, Cast.UNICAST)
@@ -242,7 +248,7 @@ def _violation(history: History, expectation: ExpectReport, tool: PlanTool, wron
     return Violation(pair=pair, number=_due(stream, number), arrived=wrong.arrived, what=wrong.what)
 
 
-def _telling(report: _Report, *, arrived: bool) -> int:
+def _representative_number(report: _Report, *, arrived: bool) -> int:
     """Return the sequence number of the most informative reply.
 
     With ``arrived``, this is the first reply received. Otherwise it is the start of the permanent loss, if
@@ -261,22 +267,22 @@ def _unicast_fails(history: History, expectation: ExpectReport, report: _Report,
     """Return whether the unicast reply was lost too, which implicates the request or the return path."""
     if expectation.cast == Cast.UNICAST.value or not report.asked:
         return True
-    heard = history.tools.heard(expectation.tool, report.host, Cast.UNICAST.value).get(report.peer)
-    return heard is None or not any(first <= number < end for first, end in heard.answers)
+    replies = history.tools.heard(expectation.tool, report.host, Cast.UNICAST.value).get(report.peer)
+    return replies is None or not any(first <= number < end for first, end in replies.answers)
 
 
 def _due(stream: PlanStream, number: int) -> int:
     return max(0, min(number, stream.sequence_at(stream.stop_s)) - 1)
 
 
-def _matrix(reports: Sequence[_Report], wrong: Sequence[_Wrong]) -> Matrix | None:
+def _matrix(reports: Sequence[_Report], wrong: Sequence[_OutOfRange]) -> Matrix | None:
     """Build the matrix of replies received. Return None for listeners, which have no specific peers."""
-    cells = {(one.peer, one.host): _sign(one) for one in reports if one.peer}
+    cells = {(report.peer, report.host): _sign(report) for report in reports if report.peer}
     if not cells:
         return None
     senders = tuple(dict.fromkeys(peer for peer, _ in cells))
     receivers = tuple(dict.fromkeys(host for _, host in cells))
-    bad = {(one.report.peer, one.report.host) for one in wrong}
+    bad = {(failure.report.peer, failure.report.host) for failure in wrong}
     absent = model.Reception.NOT_JUDGED
     return Matrix(
         senders=senders,
@@ -295,7 +301,7 @@ def _sign(report: _Report) -> model.Reception:
 # --- formatting ---------------------------------------------------------------------------------------------
 
 
-def _conclusion(expectation: ExpectReport, tool: PlanTool, wrong: Sequence[_Wrong]) -> str:
+def _conclusion(expectation: ExpectReport, tool: PlanTool, wrong: Sequence[_OutOfRange]) -> str:
     """State the failure in one sentence. ``wrong`` is empty if only an exit status is unexpected."""
     if not wrong:
         return f"The {tool.program} probe exits with an unexpected status."
@@ -329,28 +335,33 @@ def _expected(expectation: ExpectReport, tool: PlanTool) -> str:
 
 
 def _got(
-    reports: Sequence[_Report], wrong: Sequence[_Wrong], statuses: Sequence[str], expectation: ExpectReport
+    reports: Sequence[_Report],
+    wrong: Sequence[_OutOfRange],
+    statuses: Sequence[str],
+    expectation: ExpectReport,
 ) -> str:
     total = phrases.count(len(reports), "report")
     if not wrong and not statuses:
         return f"{total}: {_summary(reports, expectation)}"
     parts = []
     if wrong:
-        bad = len({(one.report.host, one.report.peer) for one in wrong})
+        bad = len({(failure.report.host, failure.report.peer) for failure in wrong})
         parts.append(f"{bad} of {total} out of range; first {wrong[0].report.of}: {wrong[0].what}")
     return "; ".join((*parts, *statuses))
 
 
 def _summary(reports: Sequence[_Report], expectation: ExpectReport) -> str:
     """Summarise the evaluated statistics as ranges over all reports."""
-    told = []
+    parts = []
     if expectation.loss is not None and reports:
-        losses = [phrases.share(one) for one in (min(r.loss for r in reports), max(r.loss for r in reports))]
-        told.append(f"lost {' to '.join(dict.fromkeys(losses))}")
-    last = [one.heard.last_s for one in reports if one.heard.last_s is not None]
+        losses = [
+            phrases.share(loss) for loss in (min(r.loss for r in reports), max(r.loss for r in reports))
+        ]
+        parts.append(f"lost {' to '.join(dict.fromkeys(losses))}")
+    last = [report.heard.last_s for report in reports if report.heard.last_s is not None]
     if expectation.last_s is not None and last:
         moments = dict.fromkeys((phrases.moment(min(last)), phrases.moment(max(last))))
-        told.append(f"last reply at {' to '.join(moments)}")
+        parts.append(f"last reply at {' to '.join(moments)}")
     if expectation.status is not None:
-        told.append(f"exit status {expectation.status}")
-    return ", ".join(told) or "as expected"
+        parts.append(f"exit status {expectation.status}")
+    return ", ".join(parts) or "as expected"

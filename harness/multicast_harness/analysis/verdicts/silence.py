@@ -60,12 +60,12 @@ def find_silence(history: History, expectation: ExpectSilence) -> Finding:
         key = (stream.name, stream.cast, str(stream.group), pair.receiver)
         pairs.setdefault(key, []).append(pair)
     longest = [
-        max(_silences(history, subject, key, own), key=lambda one: one.length_s) for key, own in pairs.items()
+        max(_silences(history, subject, key, own), key=lambda gap: gap.length_s) for key, own in pairs.items()
     ]
-    too_long = [one for one in longest if one.length_s > most_s + _ROUNDING_S]
-    too_short = [one for one in longest if one.length_s < least_s - _ROUNDING_S]
-    violations = [_violation(one, pairs[one.key], arrived=False) for one in too_long]
-    violations += [_violation(one, pairs[one.key], arrived=True) for one in too_short]
+    too_long = [gap for gap in longest if gap.length_s > most_s + _ROUNDING_S]
+    too_short = [gap for gap in longest if gap.length_s < least_s - _ROUNDING_S]
+    violations = [_violation(violation, pairs[violation.key], arrived=False) for violation in too_long]
+    violations += [_violation(violation, pairs[violation.key], arrived=True) for violation in too_short]
     finding = compose(
         selection,
         violations,
@@ -99,9 +99,9 @@ def _bounds(least_s: float, most_s: float) -> str:
 def _got(longest: Sequence[_Silence], too_long: Sequence[_Silence], too_short: Sequence[_Silence]) -> str:
     wrong = too_long or too_short
     pick = min if wrong is too_short and too_short else max
-    worst = pick(wrong or longest, key=lambda one: one.length_s)
-    many = len(dict.fromkeys(one.receiver for one in wrong))
-    total = phrases.count(len({one.receiver for one in longest}), "receiver")
+    worst = pick(wrong or longest, key=lambda gap: gap.length_s)
+    many = len(dict.fromkeys(gap.receiver for gap in wrong))
+    total = phrases.count(len({gap.receiver for gap in longest}), "receiver")
     failed = f"{many} of {total} failed; " if wrong else ""
     silence = f"{worst.receiver} received nothing for {phrases.moment(worst.length_s)}"
     return f"{failed}{silence}, {phrases.window(worst.from_s, worst.until_s)}"
@@ -110,16 +110,18 @@ def _got(longest: Sequence[_Silence], too_long: Sequence[_Silence], too_short: S
 def _silences(history: History, subject: Subject, key: Heard, pairs: Sequence[Pair]) -> Iterator[_Silence]:
     """Yield every silence of a receiver: the one before each reception, and the final one."""
     streams = {pair.stream.number: pair.stream for pair in pairs}
-    heard = sorted({at for stream in streams.values() for at in _heard(history, subject, stream, key[3])})
-    for start, end in _listens(history, subject, tuple(streams.values()), key[3]):
+    arrival_ticks = sorted(
+        {at for stream in streams.values() for at in _arrival_ticks(history, subject, stream, key[3])}
+    )
+    for start, end in _listening_spans(history, subject, tuple(streams.values()), key[3]):
         last = start
-        for at in (at for at in heard if start <= at < end):
+        for at in (at for at in arrival_ticks if start <= at < end):
             yield _Silence(key=key, from_s=last / _TICKS, until_s=at / _TICKS)
             last = at
         yield _Silence(key=key, from_s=last / _TICKS, until_s=end / _TICKS)
 
 
-def _heard(history: History, subject: Subject, stream: PlanStream, receiver: str) -> Iterator[int]:
+def _arrival_ticks(history: History, subject: Subject, stream: PlanStream, receiver: str) -> Iterator[int]:
     """Yield the due times, in ticks, of the datagrams that the receiver got from any sender."""
     together, size = 0, 0
     for sender in subject.senders:
@@ -135,7 +137,9 @@ def _heard(history: History, subject: Subject, stream: PlanStream, receiver: str
             yield _ticks(stream.sent_at(number))
 
 
-def _listens(history: History, subject: Subject, streams: Sequence[PlanStream], receiver: str) -> Spans:
+def _listening_spans(
+    history: History, subject: Subject, streams: Sequence[PlanStream], receiver: str
+) -> Spans:
     """Return the intervals in which the receiver was in the audience, each from its first due datagram."""
     until_s = min(subject.until_s, history.plan.duration_s, max(stream.stop_s for stream in streams))
     whole = _from_first(streams, subject.from_s, until_s)
@@ -169,6 +173,6 @@ def _violation(silence: _Silence, pairs: Sequence[Pair], *, arrived: bool) -> Vi
         number = judged.first_heard() if arrived else judged.first_missing()
         if number is not None:
             found.append((stream.sent_at(number), number, pair))
-    what = "received" if arrived else "lost"
-    _, number, pair = min(found, key=lambda one: one[0], default=(0.0, pairs[0].first_judged(), pairs[0]))
-    return Violation(pair=pair, number=number, arrived=arrived, what=what)
+    description = "received" if arrived else "lost"
+    _, number, pair = min(found, key=lambda entry: entry[0], default=(0.0, pairs[0].first_judged(), pairs[0]))
+    return Violation(pair=pair, number=number, arrived=arrived, what=description)

@@ -12,7 +12,7 @@ from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types.model import ExpectTables
 
-_OF = {Dialect.IGMP: "", Dialect.MLD: "MLD "}
+_PREFIXES = {Dialect.IGMP: "", Dialect.MLD: "MLD "}
 """The prefix for the table names of each protocol."""
 
 
@@ -30,9 +30,9 @@ def find_tables(history: History, expectation: ExpectTables, slack_s: float = 0.
     if not wrong:
         return Finding(status=Status.PASSED, expected=expected, got="as expected")
     got = f"{expectation.switch} at {phrases.moment(expectation.at_s)}: {'; '.join(wrong)}"
-    if slack_s and _held_near(history, expectation, slack_s):
+    if slack_s and _matches_near(history, expectation, slack_s):
         return Finding(status=Status.PASSED, expected=expected, got=got)
-    if _held_near(history, expectation, history.guard_s):
+    if _matches_near(history, expectation, history.guard_s):
         got = f"{got}, but the tables changed too close to that time for a reliable result"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
     at = phrases.moment(expectation.at_s)
@@ -48,7 +48,7 @@ def protocols_judged(expectation: ExpectTables) -> frozenset[str]:
     )
 
 
-def _held_near(history: History, expectation: ExpectTables, slack_s: float) -> bool:
+def _matches_near(history: History, expectation: ExpectTables, slack_s: float) -> bool:
     log, switch = history.switches, expectation.switch
     from_s, until_s = expectation.at_s - slack_s, expectation.at_s + slack_s
     moments = (from_s, *log.moments_of_change(switch, from_s, until_s))
@@ -60,9 +60,9 @@ def _wanted(expectation: ExpectTables) -> Iterable[str]:
         yield f"{group} -> {phrases.names(ports)}"
     for dialect in Dialect:
         if dialect in expectation.router_ports:
-            yield f"{_OF[dialect]}router ports: {phrases.names(expectation.router_ports[dialect])}"
+            yield f"{_PREFIXES[dialect]}router ports: {phrases.names(expectation.router_ports[dialect])}"
         if dialect in expectation.querier:
-            yield f"{_OF[dialect]}querier: {expectation.querier[dialect] or 'none'}"
+            yield f"{_PREFIXES[dialect]}querier: {expectation.querier[dialect] or 'none'}"
 
 
 def _differences(expectation: ExpectTables, log: SwitchLog, at_s: float) -> Iterable[str]:
@@ -76,6 +76,6 @@ def _differences(expectation: ExpectTables, log: SwitchLog, at_s: float) -> Iter
         known = log.tables_at(expectation.switch, at_s, dialect.value)
         wanted, querier = expectation.router_ports.get(dialect), expectation.querier.get(dialect)
         if wanted is not None and set(known.router_ports) != set(wanted):
-            yield f"{_OF[dialect]}router ports: {phrases.names(known.router_ports)}"
+            yield f"{_PREFIXES[dialect]}router ports: {phrases.names(known.router_ports)}"
         if dialect in expectation.querier and known.querier != str(querier or ""):
-            yield f"{_OF[dialect]}querier: {known.querier or 'none'}"
+            yield f"{_PREFIXES[dialect]}querier: {known.querier or 'none'}"

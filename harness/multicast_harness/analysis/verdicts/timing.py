@@ -99,18 +99,22 @@ def _got_stop(stops: Sequence[_Stop], violations: Sequence[Violation]) -> str:
         seen = f"stopped between {phrases.moment(first)} and {phrases.moment(last)}"
     if not violations:
         return f"{total} {seen}"
-    kinds = Counter(one.what for one in violations)
+    kinds = Counter(violation.what for violation in violations)
     parts = [f"{kinds[kind]} {description}" for kind, description in _KINDS.items() if kinds[kind]]
-    extremes = [phrases.moment(_told_s(one)) for one in violations if one.what in {_LATE, _EARLY}]
-    told = f" (the first pair at {extremes[0]})" if extremes else ""
+    extremes = [
+        phrases.moment(_stop_time_s(violation))
+        for violation in violations
+        if violation.what in {_LATE, _EARLY}
+    ]
+    first_stop = f" (the first pair at {extremes[0]})" if extremes else ""
     rest = f"; {phrases.count(len(stops), 'pair')} {seen}" if seen else ""
-    return f"{len(violations)} of {total} failed: {', '.join(parts)}{told}{rest}"
+    return f"{len(violations)} of {total} failed: {', '.join(parts)}{first_stop}{rest}"
 
 
-def _told_s(one: Violation) -> float:
+def _stop_time_s(violation: Violation) -> float:
     """Return the due time of the last datagram received (late stop) or the first one lost (early stop)."""
-    number = one.pair.last_heard() if one.arrived else one.number
-    return one.pair.stream.sent_at(number or 0)
+    number = violation.pair.last_heard() if violation.arrived else violation.number
+    return violation.pair.stream.sent_at(number or 0)
 
 
 def find_heal(history: History, expectation: ExpectHeal) -> Finding:
@@ -141,13 +145,13 @@ def find_heal(history: History, expectation: ExpectHeal) -> Finding:
 def _got_heal(selection: Selection, whole: Selection, violations: Sequence[Violation], since_s: float) -> str:
     total = phrases.count(len(selection.pairs), "pair")
     if violations:
-        ends = [_healed_s(one.pair) for one in violations]
+        ends = [_recovered_s(violation.pair) for violation in violations]
         later = [at_s for at_s in ends if at_s is not None]
         parts = [f"{len(later)} recovered late (the last at {phrases.moment(max(later))})"] if later else []
         if len(later) < len(ends):
             parts.append(f"{len(ends) - len(later)} did not recover")
         return f"{len(violations)} of {total} failed: {', '.join(parts)}"
-    healed = [at_s for pair in whole.pairs if (at_s := _healed_s(pair)) is not None]
+    healed = [at_s for pair in whole.pairs if (at_s := _recovered_s(pair)) is not None]
     broken = [pair for pair in whole.pairs if pair.first_missing() is not None]
     if not broken:
         since = phrases.moment(since_s)
@@ -156,7 +160,7 @@ def _got_heal(selection: Selection, whole: Selection, violations: Sequence[Viola
     return f"{total} received all datagrams; {len(broken)} recovered from an outage, the last at {last}"
 
 
-def _healed_s(pair: Pair) -> float | None:
+def _recovered_s(pair: Pair) -> float | None:
     """Return the due time from which all datagrams were received. Return None if the last one was lost."""
     lost = pair.last_missing()
     if lost is None:

@@ -39,8 +39,9 @@ def _lines(comparison: Comparison) -> Iterator[str]:
     if first is not None:
         yield f"{left} and {right} first differ at {phrases.moment(first.at_s)}: {first.hop}"
         yield from (f"    {line}" for line in _sides(comparison, first))
-        for one in comparison.differences[1 : 1 + _MORE_SHOWN]:
-            yield f"    then at {phrases.moment(one.at_s)}: {one.hop}: {'; '.join(_sides(comparison, one))}"
+        for difference in comparison.differences[1 : 1 + _MORE_SHOWN]:
+            sides = "; ".join(_sides(comparison, difference))
+            yield f"    then at {phrases.moment(difference.at_s)}: {difference.hop}: {sides}"
         if (more := len(comparison.differences) - 1 - _MORE_SHOWN) > 0:
             yield f"    and {phrases.count(more, 'more difference')}"
         yield f"    timing tolerance: {_tolerance(comparison)}"
@@ -71,19 +72,19 @@ def as_data(comparison: Comparison) -> dict[str, Any]:
         "quirk": comparison.quirk,
         "tolerance_s": round(comparison.tolerance.seconds, 3),
         "tolerance": [{"seconds": seconds, "why": why} for seconds, why in comparison.tolerance.parts],
-        "partings": [_difference(one) for one in comparison.differences],
+        "partings": [_difference(difference) for difference in comparison.differences],
         "doubts": list(comparison.doubts),
         "chance": list(comparison.chance),
     }
 
 
-def _difference(one: Difference) -> dict[str, Any]:
+def _difference(difference: Difference) -> dict[str, Any]:
     return {
-        "subject": one.subject.value,
-        "at_s": one.at_s,
-        "until_s": one.until_s,
-        "hop": one.hop,
-        "hosts": list(one.hosts),
-        "left": one.left,
-        "right": one.right,
+        "subject": difference.subject.value,
+        "at_s": difference.at_s,
+        "until_s": difference.until_s,
+        "hop": difference.hop,
+        "hosts": list(difference.hosts),
+        "left": difference.left,
+        "right": difference.right,
     }

@@ -95,7 +95,7 @@ def _count(verdicts: tuple[Verdict, ...], status: Status) -> str:
     total = f"{len(verdicts)} expectation{'' if len(verdicts) == 1 else 's'}"
     if status is Status.PASSED or not verdicts:
         return total
-    counts = {one: sum(verdict.status is one for verdict in verdicts) for one in Status}
+    counts = {outcome: sum(verdict.status is outcome for verdict in verdicts) for outcome in Status}
     text = f"{counts[status]} of {total}"
     if status is Status.FAILED and counts[Status.INCONCLUSIVE]:
         text += f", {counts[Status.INCONCLUSIVE]} inconclusive"
