@@ -51,9 +51,10 @@ def _losses(traffic: str, hosts: str, pairs: Sequence[Pair]) -> str:
         return f"{traffic} stops reaching {hosts} after {phrases.elapsed(from_s)}."
     if patterns == {_Pattern.OUTAGE}:
         return f"{traffic} does not reach {hosts} {when}."
-    if _Pattern.INTERMITTENT not in patterns and all(map(_starts_complete, pairs)):
-        return f"{traffic} to {hosts} is interrupted after {phrases.elapsed(from_s)}."
-    return f"{traffic} to {hosts} suffers packet loss {when}."
+    if not all(map(_starts_complete, pairs)):
+        return f"{traffic} to {hosts} suffers packet loss {when}."
+    effect = "suffers packet loss" if _Pattern.INTERMITTENT in patterns else "is interrupted"
+    return f"{traffic} to {hosts} {effect} after {phrases.elapsed(from_s)}."
 
 
 def _starts_complete(pair: Pair) -> bool:
