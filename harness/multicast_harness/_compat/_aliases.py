@@ -56,4 +56,4 @@ def _alias_members(owner: type[Any], renamed: dict[str, str]) -> None:
 
     for old, new in renamed.items():
         setattr(owner, old, vars(owner)[new])
-    owner.__init_subclass__ = classmethod(link_overrides)  # type: ignore[method-assign, assignment]
+    owner.__init_subclass__ = classmethod(link_overrides)  # type: ignore[assignment]
