@@ -9,7 +9,7 @@ BIN := $(VENV)/bin
 STAMP := $(VENV)/.set-up
 
 .DEFAULT_GOAL := help
-.PHONY: help set-up scenarios test lint types imports check schema platforms faults bench clean
+.PHONY: help set-up scenarios test lint types imports check schema platforms faults docs site bench clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "make %-10s %s\n", $$1, $$2}' Makefile
@@ -42,15 +42,21 @@ check: lint types imports test ## Run the lint, types, imports and test targets
 schema: $(STAMP) ## Generate the JSON Schema that editors use
 	@$(BIN)/python -m multicast_harness.scenario.schema
 
-faults: $(STAMP) ## Generate docs/faults.md from the descriptions in the scenario files
+faults: $(STAMP) ## Generate docs/guides/faults.md from the descriptions in the scenario files
 	@$(BIN)/python -m multicast_harness.scenario.faults
 
-platforms: $(STAMP) ## Run every platform in every situation and regenerate the table in docs/platforms.md
-	@$(BIN)/mcast platforms --markdown $(ARGS) >.platforms && sed -i '/^|/d' docs/platforms.md && cat .platforms >>docs/platforms.md; \
+docs: $(STAMP) ## Generate the command-line reference from the help text
+	@$(BIN)/python docs/tools/command_reference.py
+
+site: $(STAMP) ## Build the documentation as a searchable site in build/site, and check its links
+	@$(BIN)/mkdocs build
+
+platforms: $(STAMP) ## Run every platform in every situation and regenerate the table in docs/reference/platforms.md
+	@$(BIN)/mcast platforms --markdown $(ARGS) >.platforms && sed -i '/^|/d' docs/reference/platforms.md && cat .platforms >>docs/reference/platforms.md; \
 		ended=$$?; rm -f .platforms; exit $$ended
 
 bench: $(STAMP) ## Run the benchmarks and compare with any similar tools that are installed
 	@for benchmark in benchmarks/*.py; do $(BIN)/python $$benchmark $(ARGS) || exit 1; done
 
 clean: ## Remove the virtual environment, run folders and caches
-	rm -rf $(VENV) .harness .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis .grimp_cache
+	rm -rf $(VENV) build .harness .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis .grimp_cache

@@ -12,7 +12,7 @@ import yaml
 from multicast_harness.engine.netns.linux import error_hints
 
 ROOT = Path(__file__).parents[3]
-PAGE = (ROOT / "docs" / "ci.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/guides/ci.md").read_text(encoding="utf-8")
 BLOCKS = re.findall(r"^```yml\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
 GITHUB, GITLAB, SHARDED_GITHUB, SHARDED_GITLAB = (yaml.safe_load(block) for block in BLOCKS)
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text(encoding="utf-8"))
@@ -226,7 +226,7 @@ def test_three_machines_at_gitlab_run_everything_once(run, tmp_path):
         assert (tmp_path / kept).stat().st_size
 
 
-@pytest.mark.parametrize("place", ["Vagrantfile", "lima.yaml", "Containerfile", "action.yml", "docs/ci.md"])
+@pytest.mark.parametrize("place", ["Vagrantfile", "lima.yaml", "Containerfile", "action.yml", "docs/guides/ci.md"])
 def test_scripts_that_places_call_are_there(place):
     text = (ROOT / place).read_text(encoding="utf-8")
     scripts = set(re.findall(r"\.ci/([\w-]+)", text))

@@ -1,6 +1,7 @@
 """What the documents show is true: YAML loads, a transcript comes out, named files and commands exist."""
 
 import re
+import runpy
 import textwrap
 from pathlib import Path
 
@@ -21,7 +22,7 @@ DOCUMENTS = [
     ROOT / "README.md",
     ROOT / "ARCHITECTURE.md",
     ROOT / "CONTRIBUTING.md",
-    *sorted(ROOT.glob("docs/*.md")),
+    *sorted(ROOT.glob("docs/*/*.md")),
 ]
 BLOCK = re.compile(r"^```yaml\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 
@@ -98,7 +99,7 @@ def first_scenario():
 
 
 def test_transcript_of_a_broken_file(tmp_path, monkeypatch, capsys):
-    reference = (ROOT / "docs/scenario-reference.md").read_text(encoding="utf-8")
+    reference = (ROOT / "docs/reference/scenario-reference.md").read_text(encoding="utf-8")
     broken = first_scenario()
     for right, wrong in (
         ("profile:", "profle:"),
@@ -115,7 +116,7 @@ def test_transcript_of_a_broken_file(tmp_path, monkeypatch, capsys):
 
 
 def test_transcript_of_a_table_comes_out(tmp_path, monkeypatch, capsys):
-    text = (ROOT / "docs/tutorial.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs/guides/tutorial.md").read_text(encoding="utf-8")
     command, table = re.search(r"^ {4}\$ mcast (what-if .*)\n((?: {4}.*\n)+)", text, re.MULTILINE).groups()
     asked = command.split()
     file = tmp_path / asked[1].partition("::")[0]
@@ -126,7 +127,7 @@ def test_transcript_of_a_table_comes_out(tmp_path, monkeypatch, capsys):
 
 
 def test_transcript_of_a_failure_quotes_the_line():
-    page = (ROOT / "docs/explain.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/guides/explain.md").read_text(encoding="utf-8")
     line, text = re.search(r"^ {4}mine\.scenario\.yaml:(\d+)  (.*)$", page, re.MULTILINE).groups()
     assert text in first_scenario().splitlines()[int(line) - 1]
 
@@ -142,7 +143,7 @@ def test_every_option_of_the_plugin_is_told():
     parser = pytest.Parser(_ispytest=True)
     pytest_plugin.pytest_addoption(parser)
     there = {name for option in parser.getgroup("harness").options for name in option.names()}
-    told = (ROOT / "docs/commands.md").read_text(encoding="utf-8")
+    told = (ROOT / "docs/reference/commands.md").read_text(encoding="utf-8")
     assert there == set(re.findall(r"--harness-\w+", told))
 
 
@@ -167,7 +168,7 @@ def test_commands_exist(document):
 
 
 def test_catalogue_of_faults_has_every_file_and_every_variant():
-    catalogue = (ROOT / "docs" / "faults.md").read_text(encoding="utf-8")
+    catalogue = (ROOT / "docs/guides/faults.md").read_text(encoding="utf-8")
     for path in files([ROOT / "scenarios"]):
         name = path.name.removesuffix(".scenario.yaml")
         entry = re.search(rf"^### {re.escape(name)}\n(.*?)(?=^#|\Z)", catalogue, re.DOTALL | re.MULTILINE)
@@ -182,11 +183,25 @@ def test_reference_has_every_key():
     schema = schema_for_scenarios()
     parts = [schema, *schema["$defs"].values()]
     there = {key for part in parts for key in part.get("properties", {})} - {"$schema"}
-    reference = (ROOT / "docs/scenario-reference.md").read_text(encoding="utf-8")
+    reference = (ROOT / "docs/reference/scenario-reference.md").read_text(encoding="utf-8")
     assert sorted(there - set(re.findall(r"\w+", reference))) == []
 
 
+def test_the_command_line_reference_is_current():
+    generator = runpy.run_path(str(ROOT / "docs/tools/command_reference.py"))
+    assert generator["render"]().split() == generator["PAGE"].read_text("utf-8").split(), "run: make docs"
+
+
+def test_the_example_of_the_python_api_runs(tmp_path, monkeypatch, capsys):
+    page = (ROOT / "docs/reference/python-api.md").read_text(encoding="utf-8")
+    (tmp_path / "mine.scenario.yaml").write_text(first_scenario(), encoding="utf-8")
+    monkeypatch.chdir(tmp_path)
+    exec(re.search(r"```python\n(.*?)```", page, re.DOTALL)[1], {})
+    results = [line.split()[:2] for line in capsys.readouterr().out.splitlines()]
+    assert results == [["as-shipped", "FAILED"], ["querier-on", "PASSED"]]
+
+
 def test_number_of_scenarios():
-    page = (ROOT / "docs/performance.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/performance.md").read_text(encoding="utf-8")
     count = sum(len(load(path).variants) for path in files([ROOT / "scenarios"]))
     assert f"{count} passed" in page

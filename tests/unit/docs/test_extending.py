@@ -1,4 +1,4 @@
-"""The recipes of docs/extending.md work as they stand there."""
+"""The recipes of docs/internals/extending.md work as they stand there."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from multicast_harness.ingest.outputs import read
 from multicast_harness.ingest.outputs.base.output_format import quick
 
 ROOT = Path(__file__).parents[3]
-PAGE = (ROOT / "docs" / "extending.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/internals/extending.md").read_text(encoding="utf-8")
 FIRST_SCENARIO = re.search(
     r"^```yaml\n(.*?)^```$", (ROOT / "README.md").read_text(encoding="utf-8"), re.DOTALL | re.MULTILINE
 )

@@ -1,4 +1,4 @@
-"""docs/formats.md describes every record, and every key that the commands print as JSON."""
+"""docs/reference/formats.md describes every record, and every key that the commands print as JSON."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from multicast_harness.reporting.text.comparison import as_data
 from multicast_harness.scenario.profiles import load
 from multicast_harness.workflows.platforms.table import HEADINGS, Row, data
 
-PAGE = (Path(__file__).parents[3] / "docs" / "formats.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[3] / "docs/reference/formats.md").read_text(encoding="utf-8")
 
 TYPES: dict[Any, str] = {
     str: "string",

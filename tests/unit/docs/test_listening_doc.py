@@ -1,4 +1,4 @@
-"""The transcript of docs/listening.md comes out of the command."""
+"""The transcript of docs/guides/listening.md comes out of the command."""
 
 import re
 import struct
@@ -12,7 +12,7 @@ from multicast_harness.net.wire import ethernet, ipv4
 from multicast_harness.net.wire.membership import Query, Report
 from multicast_harness.net.wire.pcap import PcapWriter
 
-DOCUMENT = Path(__file__).parents[3] / "docs" / "listening.md"
+DOCUMENT = Path(__file__).parents[3] / "docs/guides/listening.md"
 GROUP = ip_address("239.192.3.20")
 SHOWN = re.compile(r"^ {4}\$ mcast listen (.*)\n((?: {4}.*\n|\n)+)", re.MULTILINE)
 

@@ -28,7 +28,7 @@ variants:
 
 
 def test_the_shipped_page_is_fresh() -> None:
-    shipped = (ROOT / "docs" / "faults.md").read_text(encoding="utf-8")
+    shipped = (ROOT / "docs/guides/faults.md").read_text(encoding="utf-8")
     assert shipped == page(ROOT / "scenarios"), "run: make faults"
 
 

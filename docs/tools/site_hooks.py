@@ -1,0 +1,26 @@
+"""MkDocs hooks that build the site with the repository's own layout.
+
+Pages link to each other, to the Markdown files in the root folder and to scenario files by relative paths.
+Keeping those paths makes every link work both in the site and in a repository browser.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from mkdocs.config.defaults import MkDocsConfig
+from mkdocs.structure.files import File, Files
+
+ROOT = Path(__file__).resolve().parents[2]
+PUBLISHED = ("*.md", "LICENSE", "docs/**/*.md", "docs/images/*", "scenarios/**/*", "topologies/*", "schema/*")
+
+
+def on_files(files: Files, config: MkDocsConfig) -> Files:
+    """Replace the files found in ``docs_dir`` with the published files of the repository."""
+    theme = [file for file in files if file.src_dir != config.docs_dir]
+    paths = sorted({path for pattern in PUBLISHED for path in ROOT.glob(pattern) if path.is_file()})
+    published = [
+        File(path.relative_to(ROOT).as_posix(), str(ROOT), config.site_dir, config.use_directory_urls)
+        for path in paths
+    ]
+    return Files([*theme, *published])

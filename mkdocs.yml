@@ -1,0 +1,47 @@
+site_name: multicast-harness
+site_description: Reproduce, explain and fix multicast faults in cluster networks.
+site_dir: build/site
+use_directory_urls: false # The pages also work when opened from disk.
+strict: true
+hooks: [docs/tools/site_hooks.py]
+theme: {name: readthedocs, highlightjs: false, navigation_depth: 2}
+validation: {omitted_files: warn, absolute_links: warn, unrecognized_links: warn, anchors: warn}
+not_in_nav: docs/internals/decisions/0*.md
+
+nav:
+  - Overview: README.md
+  - Guides:
+      - docs/guides/tutorial.md
+      - docs/guides/faults.md
+      - docs/guides/importing.md
+      - docs/guides/check-change.md
+      - docs/guides/reading.md
+      - docs/guides/listening.md
+      - docs/guides/probe-tools.md
+      - docs/guides/explain.md
+      - docs/guides/reports.md
+      - docs/guides/persistent-labs.md
+      - docs/guides/virtual-time.md
+      - docs/guides/mininet.md
+      - docs/guides/ci.md
+  - Reference:
+      - docs/reference/commands.md
+      - docs/reference/command-line.md
+      - docs/reference/scenario-reference.md
+      - docs/reference/clusters.md
+      - docs/reference/assumptions.md
+      - docs/reference/platforms.md
+      - docs/reference/formats.md
+      - docs/reference/python-api.md
+      - docs/reference/requirements.md
+      - docs/reference/limits.md
+      - docs/reference/performance.md
+      - docs/reference/glossary.md
+      - CHANGELOG.md
+  - Internals:
+      - ARCHITECTURE.md
+      - docs/internals/subsystems.md
+      - docs/internals/extending.md
+      - docs/internals/kernel-quirks.md
+      - docs/internals/decisions/README.md
+      - CONTRIBUTING.md
