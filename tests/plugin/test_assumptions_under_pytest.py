@@ -33,7 +33,7 @@ def test_summary_junit_and_html(pytester, options):
         *MODEL, "--junitxml=report.xml", "--harness-html=report.html", *options
     )
     result.assert_outcomes(passed=6)
-    assert "3 of 6 results rest on assumptions:" in result.outlines
+    assert "3 of 6 results depend on assumptions:" in result.outlines
     assert result.stdout.str().count(LINE) == 1
     properties = ET.parse(pytester.path / "report.xml").iter("property")
     assert [item.get("value") for item in properties if item.get("name") == "assumption"] == [LINE] * 3

@@ -60,11 +60,11 @@ def test_two_that_part_fail_with_the_text_of_the_command_line(
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(
         [
-            "*a::parts*PASSED*; differs from fake-virtual, but should not",
+            "*a::parts*PASSED*; differs unexpectedly from fake-virtual",
             "*fake and fake-virtual first differ at 5.0 s: between n1 and n2",
             "*fake delivers 6 of 6 datagrams of ring from n1 to n2 until 10.0 s",
             "*fake-virtual delivers none",
-            "*again: mcast run a.scen*::parts --backend fake --compare fake-virtual*",
+            "*replay: mcast run a.scen*::parts --backend fake --compare fake-virtual*",
         ]
     )
     result.stdout.no_fnmatch_line("*Traceback*")
@@ -78,8 +78,8 @@ def test_a_quirk_is_told_and_passes(pytester: pytest.Pytester, scenario: Scenari
     result.assert_outcomes(passed=2)
     result.stdout.fnmatch_lines(
         [
-            "*a.scenario.yaml::parts*first differ at 5.0 s*the quirk in the scenario that explains it: a*",
-            "*a.scenario.yaml::good*do not differ, although the scenario names a quirk: a measured habit",
+            "*a.scenario.yaml::parts*first differ at 5.0 s*a quirk that explains the difference: a*",
+            "*a.scenario.yaml::good*agree, although the scenario declares a quirk: a measured habit",
         ]
     )
 
@@ -119,9 +119,12 @@ def test_labs_are_interrupted_as_ever_by_exitfirst(pytester: pytest.Pytester, sc
 @pytest.mark.parametrize(
     ("options", "words"),
     [
-        (("--harness-compare=nothing",), "*--harness-compare: there is no backend 'nothing'*"),
+        (("--harness-compare=nothing",), "*--harness-compare: unknown backend 'nothing'*"),
         (("--harness-compare", "some/folder"), "*put file paths before this option*"),
-        (("--harness-backend", "fake", "--harness-compare=fake"), "*compared with another backend*"),
+        (
+            ("--harness-backend", "fake", "--harness-compare=fake"),
+            "*cannot compare backend fake with itself*",
+        ),
         (("--harness-backend", "fake", "--harness-compare=fake-hostless"), "*both build labs*"),
     ],
 )

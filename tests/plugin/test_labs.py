@@ -124,7 +124,7 @@ def test_a_killed_parent_leaves_no_lab(
         (sys.executable, "-m", "multicast_harness", "judge", ".harness/small-base-netns-1"),
         cwd=tmp_path, capture_output=True, text=True, check=False,
     )  # fmt: skip
-    assert "the run was killed; it is judged up to its last record" in again.stdout
+    assert "the run was killed, so it was evaluated only up to its last record" in again.stdout
 
 
 def test_ctrl_c_tears_down_and_exits_2(start: Callable[..., subprocess.Popen[str]], tmp_path: Path) -> None:
@@ -159,7 +159,7 @@ def test_a_held_lab_can_be_entered(start: Callable[..., subprocess.Popen[str]], 
     doors = ""
     for line in parent.stderr:
         doors += line
-        if "The lab is kept" in line:
+        if "The lab is still running" in line:
             break
     (door,) = [line.split(": ", 1)[1] for line in doors.splitlines() if line.startswith("n2: ")]
     path = door.partition("--net=")[2]  # before it, where this user is not root, --user=...

@@ -100,7 +100,7 @@ def test_passes_and_failures_are_reported_each_by_its_own_item(
     result.assert_outcomes(passed=2, failed=1)
     assert result.ret == pytest.ExitCode.TESTS_FAILED
     result.stdout.fnmatch_lines(
-        ["*a::lost*FAILED*", "*a.scenario.yaml:22*", "*again: mcast run a.scen*::lost*"]
+        ["*a::lost*FAILED*", "*a.scenario.yaml:22*", "*replay: mcast run a.scen*::lost*"]
     )
     result.stdout.no_fnmatch_line("*Traceback*")
     assert runs(pytester) == ["a-good-fake-1", "a-lost-fake-1", "b-good-fake-1"]
@@ -115,7 +115,7 @@ def test_what_is_computed_runs_in_this_process_when_its_turn_comes(
 
     result.assert_outcomes(passed=1, failed=1, deselected=1)
     result.stdout.fnmatch_lines(
-        ["*a::lost*FAILED*", "*again: mcast run a.scen*::lost --backend fake-virtual*"]
+        ["*a::lost*FAILED*", "*replay: mcast run a.scen*::lost --backend fake-virtual*"]
     )
     assert runs(pytester) == ["a-good-fake-virtual-1", "a-lost-fake-virtual-1"]
     logs = [path.name for path in (pytester.path / ".harness").rglob("lab.log")]
@@ -228,13 +228,13 @@ def test_other_tools_scenarios_are_left_out(pytester: pytest.Pytester, scenario:
 
     result = run(pytester)
     result.assert_outcomes(passed=1)
-    result.stdout.no_fnmatch_line("*left out*")
+    result.stdout.no_fnmatch_line("*not multicast-harness scenarios*")
 
     scenario("mine", "good")
     result = run(pytester)
     result.assert_outcomes(passed=2)
     names = ", ".join(f"{name}.scenario.yaml" for name in sorted(THEIRS))
-    result.stdout.fnmatch_lines([f"skipped, because they are not scenarios of this harness: {names}"])
+    result.stdout.fnmatch_lines([f"skipped files that are not multicast-harness scenarios: {names}"])
 
 
 def test_a_draft_that_is_named_alone_is_not_passed_over_in_silence(
@@ -246,7 +246,7 @@ def test_a_draft_that_is_named_alone_is_not_passed_over_in_silence(
 
     assert result.ret == pytest.ExitCode.USAGE_ERROR
     result.stdout.fnmatch_lines(
-        ["skipped, because they are not scenarios of this harness: draft.scenario.yaml"]
+        ["skipped files that are not multicast-harness scenarios: draft.scenario.yaml"]
     )
 
 
@@ -296,7 +296,7 @@ def test_a_run_that_the_machine_spoilt_is_repeated(pytester: pytest.Pytester, sc
 
     result.assert_outcomes(passed=1)
     result.stdout.fnmatch_lines(
-        ["a.scenario.yaml::late[[]fake]: run again alone, at speed 25, because in the first run *"]
+        ["a.scenario.yaml::late[[]fake]: retried at speed 25 with no other labs running, because *"]
     )
     assert runs(pytester) == ["a-late-fake-1", "a-late-fake-1-alone"]
 
@@ -378,7 +378,7 @@ def test_an_unknown_backend_is_a_usage_error(pytester: pytest.Pytester, scenario
     result = pytester.runpytest_inprocess("--harness-backend", "nets")
 
     assert result.ret == pytest.ExitCode.USAGE_ERROR
-    result.stderr.fnmatch_lines(["*no backend 'nets'*fake*netns*"])
+    result.stderr.fnmatch_lines(["*unknown backend 'nets'*fake*netns*"])
 
 
 def test_runs_go_where_they_are_wanted(pytester: pytest.Pytester, scenario: Scenario) -> None:
@@ -427,7 +427,7 @@ def test_html_reports_show_the_run(pytester: pytest.Pytester, scenario: Scenario
 
     pytester.runpytest_subprocess("--harness-backend", "fake", "--html", "out.html", "--self-contained-html")
 
-    assert "again: mcast run" in (pytester.path / "out.html").read_text("utf-8")
+    assert "replay: mcast run" in (pytester.path / "out.html").read_text("utf-8")
 
 
 def test_ctrl_c_tears_down_and_ends(pytester: pytest.Pytester, scenario: Scenario) -> None:
@@ -460,7 +460,11 @@ def test_the_first_failed_lab_goes_on_if_that_is_wanted(
     result = pytester.runpytest_subprocess("--harness-backend", "fake", "--harness-hold", *workers)
 
     result.assert_outcomes(passed=1, failed=2)
-    notes = {line for line in result.outlines if "note: the lab goes on: mcast shell --lab " in line}
+    notes = {
+        line
+        for line in result.outlines
+        if "note: the lab is still running; enter it with mcast shell --lab " in line
+    }
     assert len(notes) == 1
     logs = [path.read_text("ascii") for path in (pytester.path / ".harness").glob("*/fake.log")]
     (kept,) = [log for log in logs if not log.endswith("torn down\n")]

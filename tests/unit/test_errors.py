@@ -52,4 +52,7 @@ def test_what_the_kernel_refuses_is_the_hosts_affair() -> None:
 
     assert refused.exit_code is ExitCode.HOST_CANNOT
     assert str(refused) == "the kernel refused it; fix: a newer kernel"
-    assert RefusedError("x", errno.ENOMEM, needs="a newer kernel").cure == "free memory, or a smaller lab"
+    assert (
+        RefusedError("x", errno.ENOMEM, needs="a newer kernel").cure
+        == "free some memory, or use a smaller lab"
+    )

@@ -59,7 +59,8 @@ def test_check_warns_once_of_what_was_read_otherwise(mcast: Mcast, scenario: Sce
     assert result.code is ExitCode.PASSED, result.err
     warnings = [line for line in result.err.splitlines() if "typographic" in line]
     assert warnings == [
-        f'a.scenario.yaml:9:39: warning: "{dash}j" has a typographic dash (U+2013); it is taken as "-j"'
+        f'a.scenario.yaml:9:39: warning: "{dash}j" contains a typographic dash (U+2013); '
+        'it is interpreted as "-j"'
     ]
 
 
@@ -139,7 +140,7 @@ def test_judge_of_another_folder_exits_4(mcast: Mcast, tmp_path: Path) -> None:
     result = mcast("judge", str(tmp_path))
 
     assert result.code is ExitCode.BAD_INPUT
-    assert "has no plan.json" in result.err
+    assert "plan.json is missing" in result.err
 
 
 def test_every_command_has_help_with_examples(mcast: Mcast) -> None:

@@ -75,7 +75,7 @@ def test_other_tools_files_are_left_out_of_a_folder_and_named(
     for command in (("check",), ("predict",), ("run", "--backend", "fake")):
         result = mcast(*command, ".")
         assert result.code is ExitCode.PASSED
-        assert "skipped, because they are not scenarios of this harness: theirs.scenario.yaml\n" in result.err
+        assert "skipped files that are not multicast-harness scenarios: theirs.scenario.yaml\n" in result.err
 
     result = mcast("check", "theirs.scenario.yaml")
     assert result.code is ExitCode.BAD_INPUT

@@ -44,8 +44,8 @@ def test_a_full_disk_is_named(command: str) -> None:
 
     assert done.returncode == ExitCode.HOST_CANNOT
     assert done.stderr.endswith(
-        "the result cannot be written: No space left on device; "
-        "fix: make room, or write the result elsewhere\n"
+        "cannot write the output: No space left on device; "
+        "fix: free up disk space, or redirect the output to another location\n"
     )
 
 

@@ -32,7 +32,7 @@ def test_several_files_are_one_complaint(capsys):
 
 def test_nothing_wrong(capsys):
     assert execute(["read", str(SAMPLES / "asmping-good.txt")]) is ExitCode.PASSED
-    assert "no fault found, but it is too early to be sure" in capsys.readouterr().out
+    assert "no fault found, but the test was too short to be conclusive" in capsys.readouterr().out
 
 
 def test_nothing_recognised(tmp_path, capsys):

@@ -111,15 +111,15 @@ def test_a_run_is_explained_from_its_folder(file, capsys, tmp_path):
         ),
         (
             ("{}::as-shipped", "--from", "n1", "--to", "n3", "--stream", "totem", "--at", "300"),
-            "it has no unit; write 300s for seconds",
+            "the unit is missing; use 300s for seconds",
         ),
         (
             ("{}::as-shipped", "--from", "n1", "--to", "n3", "--stream", "totem", "--at", "6m"),
             "6m is after the end of the scenario (320 s)",
         ),
-        (("{}::as-shipped", "--from", "n1", "--to", "n3", "--backend", "modl"), "there is no backend 'modl'"),
+        (("{}::as-shipped", "--from", "n1", "--to", "n3", "--backend", "modl"), "unknown backend 'modl'"),
         (("--from", "n1", "--to", "n3"), "specify a scenario file, or a run folder with --run"),
-        (("--run", ".", "--from", "n1", "--to", "n3"), "has no plan.json: it is not the folder of a run"),
+        (("--run", ".", "--from", "n1", "--to", "n3"), "not a run folder: plan.json is missing"),
     ],
 )
 def test_mistakes(file, capsys, arguments, error):

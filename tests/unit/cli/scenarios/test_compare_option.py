@@ -27,7 +27,7 @@ def test_two_that_are_alike_pass_in_one_line(mcast: Mcast, scenario: Scenario) -
     assert result.code is ExitCode.PASSED
     (line,) = result.out.splitlines()
     assert line.startswith("a::good [fake seed=1]  PASSED")
-    assert line.endswith("; the same on fake-virtual")
+    assert line.endswith("; same result on fake-virtual")
     assert sorted(path.name for path in Path(".harness").iterdir()) == [
         "a-good-fake-1",
         "a-good-fake-virtual-1",
@@ -39,14 +39,14 @@ def test_two_that_part_fail_and_say_where(mcast: Mcast, scenario: Scenario) -> N
 
     assert result.code is ExitCode.FAILED
     lines = [line.strip() for line in result.out.splitlines()]
-    assert lines[0].endswith("; differs from fake-virtual, but should not")
+    assert lines[0].endswith("; differs unexpectedly from fake-virtual")
     assert lines[1] == "fake and fake-virtual first differ at 5.0 s: between n1 and n2"
     assert lines[2] == "fake delivers 6 of 6 datagrams of ring from n1 to n2 until 10.0 s"
     assert lines[3] == "fake-virtual delivers none"
     assert "run: .harness/a-parts-fake-1/" in lines
     assert "run: .harness/a-parts-fake-virtual-1/" in lines
     assert lines[-1] == (
-        "again: mcast run a.scenario.yaml::parts --backend fake --compare fake-virtual --seed 1 --speed 100"
+        "replay: mcast run a.scenario.yaml::parts --backend fake --compare fake-virtual --seed 1 --speed 100"
     )
 
 
@@ -79,16 +79,16 @@ def test_a_run_that_fails_says_both(mcast: Mcast, scenario: Scenario) -> None:
 
     assert result.code is ExitCode.FAILED
     assert result.out.startswith("a::lost [fake seed=1]  FAILED")
-    assert "; the same on fake-virtual" in result.out.splitlines()[0]
+    assert "; same result on fake-virtual" in result.out.splitlines()[0]
 
 
 def test_what_this_machine_disturbed_is_compared_again_alone(mcast: Mcast, scenario: Scenario) -> None:
     result = mcast(*COMPARED, str(scenario("a", "uncertain")))
 
     assert result.code is ExitCode.PASSED
-    assert "the same on fake-virtual" in result.out
+    assert "same result on fake-virtual" in result.out
     assert (
-        "run again alone, at speed 25, because in the first run this machine dropped 7 frames (backlog)"
+        "retried at speed 25 with no other labs running, because this host dropped 7 frames (backlog)"
         in result.out
     )
 
@@ -116,9 +116,12 @@ def test_json_holds_both_runs_and_the_comparison(mcast: Mcast, scenario: Scenari
 @pytest.mark.parametrize(
     ("options", "words"),
     [
-        (("--compare", "modell"), "there is no backend 'modell'"),
-        (("--compare", "fake"), "fake is compared with another backend"),
-        (("--compare", "fake-hostless"), "fake and fake-hostless both build labs; one of the two is model"),
+        (("--compare", "modell"), "unknown backend 'modell'"),
+        (("--compare", "fake"), "cannot compare backend fake with itself"),
+        (
+            ("--compare", "fake-hostless"),
+            "fake-hostless because both build labs; one of the two backends must be model",
+        ),
         (("--compare", "model", "--hold"), "--hold cannot be combined with --compare"),
     ],
 )
@@ -139,4 +142,4 @@ def test_an_empty_quirk_is_a_mistake(mcast: Mcast, scenario: Scenario) -> None:
     result = mcast("check", str(file))
 
     assert result.code is ExitCode.BAD_INPUT
-    assert "a.scenario.yaml:19:8: too short" in result.err
+    assert "a.scenario.yaml:19:8: the value is too short" in result.err

@@ -57,4 +57,4 @@ def test_what_cannot_be_drawn_is_named(scenario, mcast):
     file = str(scenario("one", "fine"))
     assert "use one of the extensions .svg, .dot, .drawio" in mcast("draw", file, "-o", "network.png").err
     assert "no such file" in mcast("draw", "nothing.scenario.yaml").err
-    assert "there is no folder nowhere" in mcast("draw", file, "-o", "nowhere/network.svg").err
+    assert "the folder nowhere does not exist" in mcast("draw", file, "-o", "nowhere/network.svg").err

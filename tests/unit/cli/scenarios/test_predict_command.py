@@ -28,7 +28,7 @@ def test_the_report_is_that_of_a_run_without_a_folder(mcast: Mcast, scenario: Sc
     assert result.code is ExitCode.FAILED
     lines = result.out.splitlines()
     assert lines[0].startswith("a::good [fake-virtual seed=1]  PASSED  1 expectation in ")
-    assert lines[-1].strip() == "again: mcast predict a.scenario.yaml::lost --seed 1 --speed 100"
+    assert lines[-1].strip() == "replay: mcast predict a.scenario.yaml::lost --seed 1 --speed 100"
     assert result.err.startswith("1 passed, 1 failed in ")
     assert not Path(".harness").exists()
 
@@ -90,7 +90,7 @@ def test_run_in_virtual_time_needs_no_process(mcast: Mcast, scenario: Scenario) 
 
     assert result.code is ExitCode.FAILED
     assert result.out.splitlines()[-1].strip() == (
-        "again: mcast run a.scenario.yaml::lost --backend fake-virtual --seed 1 --speed 100"
+        "replay: mcast run a.scenario.yaml::lost --backend fake-virtual --seed 1 --speed 100"
     )
     assert Path(".harness/a-lost-fake-virtual-1/run.jsonl").exists()
     again = mcast("judge", ".harness/a-lost-fake-virtual-1")

@@ -30,7 +30,7 @@ def test_what_fails_ends_with_the_replay_command(mcast: Mcast, scenario: Scenari
 
     assert result.code is ExitCode.FAILED
     assert result.out.splitlines()[-1].strip() == (
-        "again: mcast run a.scenario.yaml::lost --backend fake --seed 9 --speed 50"
+        "replay: mcast run a.scenario.yaml::lost --backend fake --seed 9 --speed 50"
     )
     assert Path(".harness/a-lost-fake-9/run.jsonl").exists()
 
@@ -96,7 +96,7 @@ def test_an_unknown_variant_is_a_usage_error_with_a_guess(mcast: Mcast, scenario
         (("a.scenario.yaml", "--pcap", "sw1"), "SWITCH:PORT"),
         (("a.scenario.yaml", "--pcap", "sw1:p9"), "has no port sw1:p9"),
         (("a.scenario.yaml", "--hold"), "--hold needs a single variant, but 2 are selected"),
-        (("a.scenario.yaml", "--backend", "nets"), "there is no backend 'nets'"),
+        (("a.scenario.yaml", "--backend", "nets"), "unknown backend 'nets'"),
         (("a.scenario.yaml", "--jobs", "0"), "--jobs"),
         (("--frobnicate",), "--frobnicate"),
     ],
@@ -209,7 +209,7 @@ def test_ctrl_c_tears_down_tells_and_exits_2(
     assert result.code is ExitCode.INTERRUPTED
     assert "tearing down" in result.err
     assert "a::slow [fake seed=1]  INTERRUPTED" in result.out
-    assert "again: mcast run" in result.out
+    assert "replay: mcast run" in result.out
 
 
 def test_a_repetition_is_never_hidden(mcast: Mcast, scenario: Scenario) -> None:
@@ -217,6 +217,6 @@ def test_a_repetition_is_never_hidden(mcast: Mcast, scenario: Scenario) -> None:
 
     assert result.code is ExitCode.PASSED
     assert (
-        "run again alone, at speed 25, because in the first run this machine dropped 7 frames (backlog)"
+        "retried at speed 25 with no other labs running, because this host dropped 7 frames (backlog)"
         in result.out
     )

@@ -100,7 +100,7 @@ def test_every_mistake_is_told_before_anything_is_predicted(mcast: Mcast, file: 
     assert result.code is ExitCode.BAD_INPUT
     assert result.out == ""
     assert result.err.splitlines() == [
-        '--vary switches.sw1.querier=maybe: write on, off, or settings in braces, not "maybe"',
+        '--vary switches.sw1.querier=maybe: expected on, off or a mapping of settings, got "maybe"',
         '--vary nodes.m.count=2: unknown path "nodes.m"; available paths: nodes.n',
     ]
 
@@ -120,7 +120,7 @@ def test_nothing_but_refusals_is_no_table(mcast: Mcast, file: str) -> None:
     assert result.out == ""
     assert result.err.splitlines() == [
         "refused:",
-        '--vary switches.sw1.profile=juniper-xe: "juniper-xe" is no profile; did you mean "juniper-ex"?',
+        '--vary switches.sw1.profile=juniper-xe: unknown profile "juniper-xe"; did you mean "juniper-ex"?',
     ]
 
 
@@ -171,4 +171,4 @@ def test_ctrl_c_tells_the_rows_that_there_are(
 
     assert result.code is ExitCode.INTERRUPTED
     assert result.out.startswith("lost::as-shipped  1 combination\n")
-    assert result.err == "interrupted after 1 of 8 settings\n"
+    assert result.err == "interrupted after 1 of 8 combinations\n"

@@ -144,7 +144,7 @@ def test_a_file_that_is_not_there_is_a_mistake_where_it_is_named(mcast: Mcast, s
     result = mcast("check", str(using(scenario, "./lab.profile.yaml", "good", "lost")))
 
     assert result.code is ExitCode.BAD_INPUT
-    assert result.err == 'mine.scenario.yaml:7:20: there is no file "./lab.profile.yaml"\n'
+    assert result.err == 'mine.scenario.yaml:7:20: the profile file "./lab.profile.yaml" does not exist\n'
 
 
 def test_a_run_is_judged_without_the_file(mcast: Mcast, scenario: Scenario) -> None:

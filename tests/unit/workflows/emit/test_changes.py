@@ -54,7 +54,7 @@ def test_every_move_has_lines(lines):
 
 
 def test_a_trunk_is_changed_at_both_ends(lines):
-    of_trunk = lines["all VLANs on sw1 - sw2"]
+    of_trunk = lines["allow all VLANs on the link sw1 - sw2"]
     for device, port in (("sw1", "PORT-SW2"), ("sw2", "PORT-SW1")):
         ((typed, undo),) = of_trunk[device]
         assert typed == (f"interface {port}", " switchport trunk allowed vlan add 44")
@@ -62,7 +62,7 @@ def test_a_trunk_is_changed_at_both_ends(lines):
 
 
 def test_one_mtu_for_all_reaches_switches_and_hosts(lines):
-    of_mtu = lines["an MTU of 9216 on every port and node"]
+    of_mtu = lines["set the MTU to 9216 on every port and node"]
     assert set(of_mtu) == {"sw2", "n1 to n2", "m"}
     assert of_mtu["sw2"] == [(("system mtu jumbo 9216",), ("no system mtu jumbo",))]
     assert of_mtu["n1 to n2"] == [
@@ -71,13 +71,13 @@ def test_one_mtu_for_all_reaches_switches_and_hosts(lines):
 
 
 def test_only_new_rules_are_typed_and_none_that_a_file_brought(lines):
-    ((typed, undo),) = lines["the firewall of n accepts multicast"]["n1 to n2"]
+    ((typed, undo),) = lines["allow multicast in the firewall of n"]["n1 to n2"]
     assert typed == ("iptables -I INPUT -m addrtype --dst-type MULTICAST -j ACCEPT",)
     assert undo == ("iptables -D INPUT -m addrtype --dst-type MULTICAST -j ACCEPT",)
 
 
 def test_a_cluster_gets_its_part_of_corosync_conf(lines):
-    ((typed, _),) = lines["netmtu 1500 in ring"]["the cluster ring"]
+    ((typed, _),) = lines["set netmtu to 1500 for ring"]["the cluster ring"]
     assert typed == ("totem {", "  netmtu: 1500", "}")
     ((typed, undo),) = lines["transport udpu in ring"]["the cluster ring"]
     assert typed == ("totem {", "  transport: udpu", "}")
@@ -95,7 +95,7 @@ def test_an_address_that_the_switch_has_already_is_not_set_again(tmp_path):
     (move,) = (
         candidate
         for candidate in moves(variant, build(variant))
-        if candidate.text == "a querier on sw1 in VLAN 44"
+        if candidate.text == "enable a querier on sw1 in VLAN 44"
     )
     (part,) = lines_between(variant.scenario, changed(variant, (move,)).scenario)
     assert [step.lines for step in part.steps.steps] == [("set protocols igmp interface vlan.44",)]

@@ -92,8 +92,8 @@ def test_a_fix_comes_with_its_lines_and_with_what_goes_before_them(scenario):
 def test_of_equal_fixes_that_with_verified_lines_goes_first(scenario):
     """The querier of a Dell N has lines that nobody has verified; that of the Nexus has."""
     printed = output(fix, "--no-lab", scenario("dell-n"))
-    assert "1. a querier on new in VLAN 44: recommended\n" in printed
-    assert "2. a querier on old in VLAN 44: recommended\n" in printed
+    assert "1. enable a querier on new in VLAN 44: recommended\n" in printed
+    assert "2. enable a querier on old in VLAN 44: recommended\n" in printed
 
 
 BRIDGES = """\
@@ -117,9 +117,9 @@ def test_where_bridges_snoop_the_precaution_comes_with_its_lines_and_its_reason(
     path.write_text(textwrap.dedent(BRIDGES), encoding="utf-8")
     printed = output(fix, "--no-lab", str(path))
     assert (
-        "\nDo this first: let the new querier ask with IGMPv3\n"
+        "\nDo this first: configure the new querier to send IGMPv3 queries\n"
         "       ip igmp snooping vlan 44 querier version 3\n"
-        "     with this step: all nodes miss some multicast by then, and hear everything again "
+        "     with this step: all nodes are already losing multicast and recover "
     ) in printed
     assert "     without this step: 2 of 5 nodes lose multicast for up to " in printed
 

@@ -93,9 +93,10 @@ def test_every_wrong_value_is_told_with_its_option(ask: Ask) -> None:
         question.examine()
 
     assert raised.value.messages == (
-        '--vary switches.*.querier=on,maybe: write on, off, or settings in braces, not "maybe"',
-        '--vary nodes.n.count=0,2: "0" is out of bounds: it must be at least 1',
-        '--vary duration=300: "300" is not a duration: it has no unit; write 300s for seconds (or ms, m, h)',
+        '--vary switches.*.querier=on,maybe: expected on, off or a mapping of settings, got "maybe"',
+        '--vary nodes.n.count=0,2: "0" is out of range: it must be at least 1',
+        '--vary duration=300: "300" is not a valid duration: the unit is missing; '
+        "use 300s for seconds (other units: ms, m, h)",
     )
 
 
@@ -121,7 +122,7 @@ def test_mistakes_of_the_plan_name_the_option_too(ask: Ask) -> None:
         question.plan(next(question.settings()))
 
     assert str(raised.value) == (
-        '--vary switches.sw1.profile=juniper-xe: "juniper-xe" is no profile; did you mean "juniper-ex"?'
+        '--vary switches.sw1.profile=juniper-xe: unknown profile "juniper-xe"; did you mean "juniper-ex"?'
     )
 
 
@@ -140,6 +141,6 @@ def test_every_option_that_cannot_be_meant_is_told() -> None:
     assert raised.value.messages == (
         "--vary speed: expected PATH=VALUES, such as switches.*.querier=on,off",
         '--vary nodes.count=5..2: range "5..2" is descending; put the smaller number first',
-        '--vary switch.x=1: a scenario has no "switch"; did you mean "switches"?',
+        '--vary switch.x=1: unknown scenario key "switch"; did you mean "switches"?',
         "--vary network.switches.*.querier=off: network.switches.*.querier is specified more than once",
     )

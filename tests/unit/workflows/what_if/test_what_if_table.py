@@ -38,7 +38,7 @@ def test_text_numbers_what_is_expected_and_has_a_line_for_each_setting(answered:
         ["off", "0s", "failed:"],
         ["off", "400s", "refused"],
     ]
-    assert lines[8] == f"  these results rest on {len(answered.assumptions)} assumptions:"
+    assert lines[8] == f"  these results depend on {len(answered.assumptions)} assumptions:"
 
 
 def test_what_did_not_pass_has_a_colour(answered: Answered) -> None:
