@@ -36,7 +36,7 @@ TYPES: dict[Any, str] = {
 }
 
 SCENARIO = """\
-scenario: Nobody queries
+scenario: No querier
 source: a test
 speed: 100
 duration: 300s
@@ -58,7 +58,7 @@ who knows
 
 
 def section(heading: str) -> str:
-    """The text below a heading, up to the next one of its level or above."""
+    """Return the text under a heading, up to the next heading of the same or a higher level."""
     level = heading.partition(" ")[0]
     found = re.search(
         rf"^{re.escape(heading)}\n(.*?)(?=^#{{1,{len(level)}}} |\Z)", PAGE, re.DOTALL | re.MULTILINE
@@ -68,7 +68,7 @@ def section(heading: str) -> str:
 
 
 def keys(data: Any) -> Iterator[str]:
-    """Every key, however deep."""
+    """Yield every dictionary key in the data, recursively."""
     match data:
         case dict():
             for key, value in data.items():
@@ -79,7 +79,7 @@ def keys(data: Any) -> Iterator[str]:
                 yield from keys(item)
 
 
-def undescribed(data: Any, text: str) -> set[str]:
+def undocumented_keys(data: Any, text: str) -> set[str]:
     return set(keys(data)) - set(re.findall(r"`(\w+)`", text))
 
 
@@ -87,12 +87,12 @@ def undescribed(data: Any, text: str) -> set[str]:
 def test_every_field_of_a_record_is_described_with_its_type(kind: str) -> None:
     record: type[Record] = KINDS[kind]
     hints = typing.get_type_hints(record)
-    there = {field.name: TYPES[hints[field.name]] for field in fields(record)}
+    expected = {field.name: TYPES[hints[field.name]] for field in fields(record)}
     rows = re.findall(r"^\| `(\w+)` \| ([\w ]+) \| \S.* \|$", section(f"### {kind}"), re.MULTILINE)
-    assert dict(rows) == there
+    assert dict(rows) == expected
 
 
-def test_no_record_is_described_that_does_not_exist() -> None:
+def test_only_existing_record_types_are_described() -> None:
     assert re.findall(r"^### (.*)$", section("## run.jsonl"), re.MULTILINE) == list(KINDS)
 
 
@@ -103,44 +103,44 @@ def file(tmp_path: Path) -> str:
     return str(path)
 
 
-def printed(capsys: pytest.CaptureFixture[str], *arguments: str) -> Any:
+def json_output(capsys: pytest.CaptureFixture[str], *arguments: str) -> Any:
     execute([*arguments])
     return json.loads(capsys.readouterr().out)
 
 
 def test_keys_of_a_run(file: str, capsys: pytest.CaptureFixture[str]) -> None:
-    outcome = printed(capsys, "predict", "--json", file)
+    outcome = json_output(capsys, "predict", "--json", file)
     assert outcome["expectations"][0]["first_wrong"]
-    outcome["expectations"][0]["explanation"] = None  # that of the command explain
-    assert not undescribed(outcome, section("## run, predict and judge"))
+    outcome["expectations"][0]["explanation"] = None  # covered by test_keys_of_an_explanation
+    assert not undocumented_keys(outcome, section("## run, predict and judge"))
 
 
 def test_keys_of_a_comparison() -> None:
     difference = Difference(
         subject=DifferenceKind.TABLE, at_s=1.0, until_s=9.0, hop="sw1", left="member p1", right="nothing"
     )
-    tolerance = Tolerance(parts=((1.0, "a query may come so much later"),))
+    tolerance = Tolerance(parts=((1.0, "a query can be delayed by this much"),))
     comparison = Comparison(left="netns", right="model", tolerance=tolerance, differences=(difference,))
-    assert not undescribed(as_data(comparison), section("## run, predict and judge"))
+    assert not undocumented_keys(as_data(comparison), section("## run, predict and judge"))
 
 
 def test_keys_of_an_explanation(file: str, capsys: pytest.CaptureFixture[str]) -> None:
-    found = printed(capsys, "explain", file, "--from", "n1", "--to", "n2", "--json")
+    found = json_output(capsys, "explain", file, "--from", "n1", "--to", "n2", "--json")
     assert found["hops"]
-    assert not undescribed(found, section("## explain"))
+    assert not undocumented_keys(found, section("## explain"))
 
 
-def test_keys_of_what_was_read(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_keys_of_a_diagnosis(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "pasted.txt").write_text(PASTED, encoding="utf-8")
-    found = printed(capsys, "read", "--json", str(tmp_path / "pasted.txt"))
+    found = json_output(capsys, "read", "--json", str(tmp_path / "pasted.txt"))
     assert found["causes"]
     assert found["files"][0]["not_understood"]
     for part in found["files"][0]["sections"]:
         for fact in part["facts"]:
             assert fact["at"]["line"]
-            for known in set(fact) - {"fact", "where", "at"}:  # those of each kind of fact
-                del fact[known]
-    assert not undescribed(found, section("## read"))
+            for key in set(fact) - {"fact", "where", "at"}:  # keys specific to one type of fact
+                del fact[key]
+    assert not undocumented_keys(found, section("## read"))
 
 
 def test_every_kind_of_fact_is_named() -> None:
@@ -149,22 +149,22 @@ def test_every_kind_of_fact_is_named() -> None:
 
 
 def test_keys_of_profiles(capsys: pytest.CaptureFixture[str]) -> None:
-    profile = printed(capsys, "profiles", "juniper-ex", "--json")
-    profile["settings"] = list(profile["settings"].values())  # their names are those of a profile's file
-    assert not undescribed(profile, section("## profiles"))
+    profile = json_output(capsys, "profiles", "juniper-ex", "--json")
+    profile["settings"] = list(profile["settings"].values())  # setting names belong to the profile format
+    assert not undocumented_keys(profile, section("## profiles"))
 
 
 def test_keys_of_platforms() -> None:
     (row,) = data([Row(profile=load("juniper-ex"), cells=("works",) * len(HEADINGS))])
-    row["outcomes"] = []  # their names are the headings of the table
-    assert not undescribed(row, section("## platforms"))
+    row["outcomes"] = []  # the keys are the column headings of the table
+    assert not undocumented_keys(row, section("## platforms"))
 
 
-def test_keys_of_a_table(file: str, capsys: pytest.CaptureFixture[str]) -> None:
-    found = printed(capsys, "what-if", file, "--vary", "nodes.n.count=2,3", "--format", "json")
+def test_keys_of_a_what_if_table(file: str, capsys: pytest.CaptureFixture[str]) -> None:
+    found = json_output(capsys, "what-if", file, "--vary", "nodes.n.count=2,3", "--format", "json")
     row = found["variants"][0]["rows"][0]
     assert row["outcomes"]
     assert row.pop("setting") == {"nodes.n.count": 2}
     del found["variants"][0]["rows"][1:]
     text = section("## what-if") + section("## run, predict and judge")
-    assert not undescribed(found, text)
+    assert not undocumented_keys(found, text)
