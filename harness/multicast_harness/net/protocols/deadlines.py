@@ -12,9 +12,9 @@ import heapq
 import math
 from typing import Generic, TypeVar
 
-_MANY = 4
-"""Moved timers are requeued singly up to 1/_MANY of the heap size. Beyond that, the heap is rebuilt."""
-_STALE = 1024
+_REBUILD_RATIO = 4
+"""The heap is rebuilt once more than 1/_REBUILD_RATIO of its timers need to be requeued."""
+_MAX_STALE_ENTRIES = 1024
 """Allowance for stale heap entries. Bounds memory use when keys are added and removed indefinitely."""
 
 K = TypeVar("K")
@@ -112,7 +112,7 @@ class Deadlines(Generic[K]):
         timer = self._timers.pop(key, None)
         if timer is not None:
             timer.stop()
-            if len(self._heap) > _STALE + 4 * len(self._timers):
+            if len(self._heap) > _MAX_STALE_ENTRIES + 4 * len(self._timers):
                 self._queue_all()
 
     def clear(self) -> None:
@@ -132,7 +132,7 @@ class Deadlines(Generic[K]):
             if timer.queued == at == timer.due:
                 return at
             moved += 1
-            if moved * _MANY > len(heap):
+            if moved * _REBUILD_RATIO > len(heap):
                 self._queue_all()
                 continue
             heapq.heappop(heap)
@@ -194,7 +194,7 @@ class FewDeadlines(Generic[K]):
     def discard(self, key: K) -> None:
         """Remove a key if it is set."""
         if self._due.pop(key, None) is not None:
-            self._settle()
+            self._update_next()
 
     def clear(self) -> None:
         """Remove all keys."""
@@ -210,10 +210,10 @@ class FewDeadlines(Generic[K]):
             due.sort(key=self._due.__getitem__)
         for key in due:
             del self._due[key]
-        self._settle()
+        self._update_next()
         return tuple(due)
 
-    def _settle(self) -> None:
+    def _update_next(self) -> None:
         """Recompute the earliest deadline. If no keys remain, release the dictionary's storage."""
         if self._due:
             self.next_s = min(self._due.values())

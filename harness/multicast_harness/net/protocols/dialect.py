@@ -29,12 +29,12 @@ _LINK_LOCAL_V4 = 0xE00000  # 224.0.0.0/24
 _SOURCE_SPECIFIC_V4 = 0xE8  # 232.0.0.0/8
 _MULTICAST_V6 = 0xFF  # ff00::/8
 _SOURCE_SPECIFIC_V6 = 0xFF3  # ff3x::/32
-_OF_EVERY_NODE = (IPv4Address("224.0.0.1"), mld.ALL_NODES)
-_SCOPE_OF_A_LINK = 2
+_ALL_NODES_GROUPS = (IPv4Address("224.0.0.1"), mld.ALL_NODES)
+_LINK_LOCAL_SCOPE = 2
 _SOLICITED_NODES = int(IPv6Address("ff02::1:ff00:0"))
-_FRAMES_REMEMBERED = 1 << 17
+_PARSE_CACHE_SIZE = 1 << 17
 """Parse cache size. Every device on a frame's path parses it, and hosts send identical reports repeatedly."""
-_JUST_READ = 1 << 10
+_READ_CACHE_SIZE = 1 << 10
 
 
 class Dialect(Enum):
@@ -185,7 +185,7 @@ _BY_ETHERTYPE = {
 }
 
 
-@lru_cache(maxsize=_JUST_READ)
+@lru_cache(maxsize=_READ_CACHE_SIZE)
 def read(frame: bytes) -> tuple[Dialect, ControlFrame] | None:
     """Parse an IGMP or MLD frame. Return None if it is malformed or carries another protocol."""
     dialect = Dialect.of_frame(frame)
@@ -216,7 +216,7 @@ def never_reported(group: Address) -> bool:
     This applies to the all-nodes groups 224.0.0.1 (RFC 2236 section 6) and ff02::1, and to IPv6 scopes 0 and
     1, which never appear on a link (RFC 2710 section 5, RFC 9777 section 6).
     """
-    return group in _OF_EVERY_NODE or (group.version == 6 and int(group) >> 112 & 0xF < _SCOPE_OF_A_LINK)
+    return group in _ALL_NODES_GROUPS or (group.version == 6 and int(group) >> 112 & 0xF < _LINK_LOCAL_SCOPE)
 
 
 def never_pruned(group: Address) -> bool:
@@ -244,7 +244,7 @@ def of_the_link(group: Address) -> bool:
     """
     if group.version == 4:
         return int(group) >> 8 == _LINK_LOCAL_V4
-    return group.is_multicast and int(group) >> 112 & 0xF <= _SCOPE_OF_A_LINK
+    return group.is_multicast and int(group) >> 112 & 0xF <= _LINK_LOCAL_SCOPE
 
 
 def solicited_node(address: IPv6Address) -> IPv6Address:
@@ -263,11 +263,11 @@ def source_specific(group: Address) -> bool:
     return number >> 116 == _SOURCE_SPECIFIC_V6 and number >> 96 & 0xFFFF == 0
 
 
-@lru_cache(maxsize=_FRAMES_REMEMBERED)
+@lru_cache(maxsize=_PARSE_CACHE_SIZE)
 def _read_igmp(frame: bytes) -> ControlFrame | None:
     return igmp.parse_igmp_frame(frame)
 
 
-@lru_cache(maxsize=_FRAMES_REMEMBERED)
+@lru_cache(maxsize=_PARSE_CACHE_SIZE)
 def _read_mld(frame: bytes) -> ControlFrame | None:
     return mld.parse_mld_frame(frame)

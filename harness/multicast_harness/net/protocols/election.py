@@ -50,22 +50,22 @@ class Election:
         self.is_deaf = False
         """If true, queries are ignored while no querier is known."""
         self._own: Address | None = None
-        self._rests = False
-        self._bar: tuple[Address, float] | None = None
+        self._suspended = False
+        self._withdrawn_address: tuple[Address, float] | None = None
         """The device's own source address before it withdrew, and the time until which it still counts."""
-        self._rivals: Deadlines[Address] = Deadlines()
+        self._other_queriers: Deadlines[Address] = Deadlines()
         self._ports: dict[Address, str] = {}
-        self._believed: Believed | None = None
+        self._elected: Believed | None = None
 
     @property
     def believed(self) -> Believed | None:
         """The current querier, or None if none is known."""
-        return self._believed
+        return self._elected
 
     @property
     def won(self) -> bool:
         """Whether the device itself is the querier."""
-        return self._own is not None and self._believed == Believed(address=self._own, port="")
+        return self._own is not None and self._elected == Believed(address=self._own, port="")
 
     def stand(self, own: Address, cause: Cause) -> list[Effect]:
         """Enter the election with this address.
@@ -74,8 +74,8 @@ class Election:
         querier.
         """
         self._own = own
-        self._bar = None
-        return self._settle(cause)
+        self._withdrawn_address = None
+        return self._update_winner(cause)
 
     def withdraw(self, cause: Cause, next_query_s: float | None = None) -> list[Effect]:
         """Leave the election but keep tracking other queriers.
@@ -84,19 +84,19 @@ class Election:
         scheduled.
         """
         if self.first_come and next_query_s is not None and self._own is not None:
-            self._bar = None if self._own.is_unspecified else (self._own, next_query_s)
+            self._withdrawn_address = None if self._own.is_unspecified else (self._own, next_query_s)
         self._own = None
-        return self._settle(cause)
+        return self._update_winner(cause)
 
     def accepts(self, source: Address, now: float) -> bool:
         """Return whether this source is the current querier, or would become it by sending a query."""
         if source.is_unspecified and not self.zero_address_wins:
             return False
-        believed = self._believed
+        believed = self._elected
         if self.won and not self.yields:
             return source == self._own
         if believed is None:
-            left, next_query_s = self._bar or (source, now)
+            left, next_query_s = self._withdrawn_address or (source, now)
             return not self.is_deaf and (now >= next_query_s or int(source) <= int(left))
         if believed.address.is_unspecified:
             return True
@@ -109,62 +109,62 @@ class Election:
         if self.first_come:
             if not self.accepts(source, now):
                 return []
-            self._rivals.clear()
+            self._other_queriers.clear()
             self._ports.clear()
-        if source not in self._rivals and len(self._rivals) >= MOST_HEARD:
-            highest = max(self._rivals.pending(), key=int)
+        if source not in self._other_queriers and len(self._other_queriers) >= MOST_HEARD:
+            highest = max(self._other_queriers.pending(), key=int)
             if int(source) > int(highest):
                 return []
             self._forget(highest)
-        self._rivals.set(source, moment(now, self.interval_s))
+        self._other_queriers.set(source, moment(now, self.interval_s))
         self._ports[source] = port
-        return self._settle(caused_by(CauseKind.QUERY, source))
+        return self._update_winner(caused_by(CauseKind.QUERY, source))
 
     def expire(self, now: float) -> list[Effect]:
         """Remove other queriers that have timed out."""
         effects: list[Effect] = []
-        for address in self._rivals.pop_due(now):
+        for address in self._other_queriers.pop_due(now):
             del self._ports[address]
-            effects += self._settle(caused_by(CauseKind.QUERIER_SILENT, address))
+            effects += self._update_winner(caused_by(CauseKind.QUERIER_SILENT, address))
         return effects
 
     def rest(self, cause: Cause) -> list[Effect]:
         """Withdraw and report no querier until the election is resumed. Other queriers stay remembered."""
         self._own = None
-        self._rests = True
-        return self._settle(cause)
+        self._suspended = True
+        return self._update_winner(cause)
 
     def wake(self, cause: Cause) -> list[Effect]:
         """Resume a suspended election, restoring the previous querier unless it has timed out."""
-        self._rests = False
-        return self._settle(cause)
+        self._suspended = False
+        return self._update_winner(cause)
 
     def forget_all(self, cause: Cause) -> list[Effect]:
         """Leave the election and discard all state."""
         self._own = None
-        self._rests = False
-        self._bar = None
-        self._rivals.clear()
+        self._suspended = False
+        self._withdrawn_address = None
+        self._other_queriers.clear()
         self._ports.clear()
-        return self._settle(cause)
+        return self._update_winner(cause)
 
     def next_deadline(self) -> float | None:
         """Return the time at which the next remembered querier times out."""
-        return self._rivals.next()
+        return self._other_queriers.next()
 
     def _forget(self, address: Address) -> None:
-        self._rivals.discard(address)
+        self._other_queriers.discard(address)
         del self._ports[address]
 
     def _winner(self) -> Believed | None:
-        if self._rests:
+        if self._suspended:
             return None
-        rival = min(self._rivals.pending(), key=int, default=None)
-        if self._own is not None and (rival is None or not self._beats_own(rival)):
+        other = min(self._other_queriers.pending(), key=int, default=None)
+        if self._own is not None and (other is None or not self._beats_own(other)):
             return Believed(address=self._own, port="")
-        return None if rival is None else Believed(address=rival, port=self._ports[rival])
+        return None if other is None else Believed(address=other, port=self._ports[other])
 
-    def _beats_own(self, rival: Address) -> bool:
+    def _beats_own(self, other: Address) -> bool:
         """Return whether another querier beats this device.
 
         A device that queries from 0.0.0.0 yields to any querier. Another querier with the address 0.0.0.0 is
@@ -174,13 +174,13 @@ class Election:
             return False
         if self.first_come:
             return True
-        return self._own is not None and (self._own.is_unspecified or int(rival) < int(self._own))
+        return self._own is not None and (self._own.is_unspecified or int(other) < int(self._own))
 
-    def _settle(self, cause: Cause) -> list[Effect]:
-        before, after = self._believed, self._winner()
+    def _update_winner(self, cause: Cause) -> list[Effect]:
+        before, after = self._elected, self._winner()
         if before == after:
             return []
-        self._believed = after
+        self._elected = after
         return [
             TableChange(
                 table=Table.QUERIER, present=present, port=side.port, address=side.address, cause=cause

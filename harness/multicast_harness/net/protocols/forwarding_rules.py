@@ -140,7 +140,7 @@ class ForwardingTables:
         if member is not None and (not filters or member.passes(source)):
             return ForwardingRule.MEMBER
         if not registered:
-            return self._of_unregistered(port)
+            return self._unregistered_rule(port)
         if port in self.routers:
             return ForwardingRule.ROUTER_PORT
         return (
@@ -149,7 +149,7 @@ class ForwardingTables:
             else ForwardingRule.SOURCE_REFUSED
         )
 
-    def _of_unregistered(self, port: str) -> ForwardingRule:
+    def _unregistered_rule(self, port: str) -> ForwardingRule:
         match self.unregistered:
             case Unregistered.FLOOD:
                 return (
@@ -170,7 +170,7 @@ class ForwardingTables:
         groups = self._groups_of_mac.get(multicast_mac(group))
         if not groups:
             return False, None
-        found = (self.members[one].get(port) for one in groups)
+        found = (self.members[group_at_mac].get(port) for group_at_mac in groups)
         return True, next((filter_ for filter_ in found if filter_ is not None), None)
 
 

@@ -18,7 +18,7 @@ from multicast_harness.net.wire import membership
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address, RecordType
 
-_FRAMES_REMEMBERED = 1 << 17
+_CACHE_SIZE = 1 << 17
 
 
 Renewal = tuple[Timer[Entry], float]
@@ -48,18 +48,18 @@ class FrameMeanings:
 
     def __init__(self, learning: MemberLearning) -> None:
         self._learning = learning
-        self._of_frame: dict[bytes, FrameMeaning] = {}
-        self._of_entry: dict[tuple[str, Address | None, RelayTo], FrameMeaning] = {}
+        self._by_frame: dict[bytes, FrameMeaning] = {}
+        self._by_entry: dict[tuple[str, Address | None, RelayTo], FrameMeaning] = {}
 
     def of(self, port: str, frame: bytes, config: SnoopingConfig) -> FrameMeaning:
         """Classify a frame received on ``port`` by a switch with this configuration."""
-        meaning = self._of_frame.get(frame)
+        meaning = self._by_frame.get(frame)
         if meaning is not None and meaning.port == port and meaning.config is config:
             return meaning
-        if len(self._of_frame) >= _FRAMES_REMEMBERED:
-            self._of_frame.clear()
-            self._of_entry.clear()
-        meaning = self._of_frame[frame] = self._read(port, frame, config)
+        if len(self._by_frame) >= _CACHE_SIZE:
+            self._by_frame.clear()
+            self._by_entry.clear()
+        meaning = self._by_frame[frame] = self._read(port, frame, config)
         return meaning
 
     def _read(self, port: str, frame: bytes, config: SnoopingConfig) -> FrameMeaning:
@@ -93,8 +93,8 @@ class FrameMeanings:
         to: RelayTo = RelayTo.ROUTER_PORTS,
     ) -> FrameMeaning:
         key = (port, group, to)
-        found = self._of_entry.get(key)
+        found = self._by_entry.get(key)
         if found is None or found.config is not config:
             entry = None if group is None else KnownEntry((group, port))
-            found = self._of_entry[key] = FrameMeaning(config, port, entry, to)
+            found = self._by_entry[key] = FrameMeaning(config, port, entry, to)
         return found

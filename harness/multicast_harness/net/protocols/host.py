@@ -31,7 +31,7 @@ NO_SOURCE = SourceFilter(mode=FilterMode.INCLUDE)
 """The filter for a group that the host has not joined."""
 
 
-_LEAST_ROBUSTNESS_OF_MLD = 2
+_MIN_MLD_ROBUSTNESS = 2
 """MLD_QRV_DEFAULT of Linux."""
 
 
@@ -39,34 +39,34 @@ class MembershipHost:
     """The membership state machine of one host interface. ``port`` is the port name used in its effects."""
 
     __slots__ = (
-        *("_answers_s", "_chance", "_changes", "_config", "_general", "_joined", "_lags", "_may_ignore"),
-        *("_newest", "_older_queriers", "_port", "_query_interval_s", "_robustness", "_speaks_records"),
-        *("_state_said", "_timers", "_usual", "_usual_until_s", "_version"),
+        *("_answers_s", "_rng", "_changes", "_config", "_general", "_joined", "_timers_stale", "_may_ignore"),
+        *("_newest", "_older_queriers", "_port", "_query_interval_s", "_robustness", "_uses_records"),
+        *("_cached_state_report", "_timers", "_repeat", "_repeat_until_s", "_version"),
     )
 
     def __init__(self, config: HostConfig, chance: Random, *, port: str = "eth0") -> None:
         self._config = config
-        self._chance = chance
+        self._rng = chance
         self._port = port
         self._robustness = config.robustness
         self._query_interval_s = config.query_interval_s
         self._newest = config.newest_version
         self._version = self._newest
-        self._speaks_records = self._version >= config.dialect.records_version
+        self._uses_records = self._version >= config.dialect.records_version
         self._may_ignore = bool(config.ignores) or (config.linux and config.dialect is Dialect.MLD)
         self._joined: dict[Address, Joined] = {}
         self._general = Timer(Due.ANSWER, None)
         self._timers: FewDeadlines[Timer] = FewDeadlines()
         self._changes: dict[Address, Change] = {}
         self._older_queriers: FewDeadlines[int] = FewDeadlines()
-        self._state_said: list[Effect] = []
+        self._cached_state_report: list[Effect] = []
         """The cached current-state report for all groups. Cleared when a membership changes."""
-        self._usual: Usual | None = None
+        self._repeat: Usual | None = None
         """The last query, if repeating it has the same effect and nothing else has been received since."""
-        self._usual_until_s = math.inf
+        self._repeat_until_s = math.inf
         self._answers_s = math.inf
         """The time at which the answer to a query accepted by ``hear_again`` is due."""
-        self._lags = False
+        self._timers_stale = False
         """Whether ``hear_again`` has accepted a query that the timers do not reflect yet."""
 
     @property
@@ -81,7 +81,7 @@ class MembershipHost:
 
     def memberships(self) -> tuple[tuple[Address, SourceFilter], ...]:
         """Return each joined group with its source filter, in the order of joining."""
-        return tuple((one.group, one.wanted) for one in self._joined.values())
+        return tuple((joined_group.group, joined_group.wanted) for joined_group in self._joined.values())
 
     def join(self, group: Address, now: float, sources: SourceFilter = EVERY_SOURCE) -> list[Effect]:
         """Join a group or change its source filter. A report is sent immediately and retransmitted later.
@@ -105,33 +105,33 @@ class MembershipHost:
         State learned on the old link is discarded. If only the ``carrier`` was lost, Linux does not report
         groups that are in INCLUDE mode.
         """
-        self._catch_up()
+        self._sync_timers()
         joined, self._joined = self._joined, {}
         self._robustness = self._config.robustness
         self._forget_pending()
         if not (self._config.linux and self._config.dialect is Dialect.IGMP):
             self._older_queriers.clear()
-            self._follow_queriers()
+            self._update_version()
         effects: list[Effect] = []
-        for one in joined.values():
+        for joined_group in joined.values():
             if (
                 carrier
                 and self._config.linux
-                and self._speaks_records
-                and one.wanted.mode is FilterMode.INCLUDE
+                and self._uses_records
+                and joined_group.wanted.mode is FilterMode.INCLUDE
             ):
-                self._joined[one.group] = one
+                self._joined[joined_group.group] = joined_group
                 continue
-            effects += self._change(one.group, one.wanted, now)
-            self._joined[one.group].spoke_last |= one.spoke_last
+            effects += self._change(joined_group.group, joined_group.wanted, now)
+            self._joined[joined_group.group].spoke_last |= joined_group.spoke_last
         return effects
 
     def report_again(self) -> list[Effect]:
         """Report the current state of every membership immediately, after a change of the active link."""
-        if self._speaks_records:
+        if self._uses_records:
             return self._report_state()
         reports = (membership.Report(version=self._version, group=group) for group in self._joined)
-        return [effect for report in reports for effect in self._say(report)]
+        return [effect for report in reports for effect in self._send(report)]
 
     def receive(self, frame: bytes, now: float) -> list[Effect]:
         """Process a received frame.
@@ -146,8 +146,8 @@ class MembershipHost:
 
     def hear(self, read: membership.ControlFrame, now: float) -> bool:
         """Like ``receive``, but for a parsed frame. Return False if the host ignores the frame."""
-        self._catch_up()
-        self._usual = None
+        self._sync_timers()
+        self._repeat = None
         config = self._config
         if read.source_mac == config.mac or (config.dialect is Dialect.MLD and config.dialect.discards(read)):
             return False
@@ -157,12 +157,12 @@ class MembershipHost:
             case membership.Query() as query:
                 if self._may_ignore and self._ignores(read, query):
                     return False
-                self._hear_query(query, now)
-                self._usual = self._usual_after(read, query)
-                self._usual_until_s = self._older_queriers.next_s
+                self._receive_query(query, now)
+                self._repeat = self._prepare_repeat(read, query)
+                self._repeat_until_s = self._older_queriers.next_s
             case membership.Report(version=version, group=group):
                 if version <= self._newest or config.linux:
-                    self._hear_report(group)
+                    self._receive_report(group)
             case membership.RecordReport() | membership.Leave():
                 pass
             case _:
@@ -175,7 +175,7 @@ class MembershipHost:
         This is a fast path for ``hear`` that covers nearly all frames a host receives. Return None if it does
         not apply. In that case nothing has changed and the caller must pass the frame to ``hear``.
         """
-        usual = self._usual
+        usual = self._repeat
         if (
             usual is None
             or usual.query is not read
@@ -183,23 +183,23 @@ class MembershipHost:
             or self._timers.next_s < math.inf
         ):
             return None
-        self._lags = True
+        self._timers_stale = True
         if usual.older is not None:
-            self._usual_until_s = now + usual.present_s
-        self._answers_s = due_s = now + usual.response_s * self._chance.random() + usual.extra_s
+            self._repeat_until_s = now + usual.present_s
+        self._answers_s = due_s = now + usual.response_s * self._rng.random() + usual.extra_s
         return due_s
 
     def answer_again(self, now: float) -> bytes | None:
         """Return the answer to a query accepted by ``hear_again``, or None if ``tick`` must be called."""
-        usual = self._usual
-        if usual is None or not self._answers_s <= now < self._usual_until_s:
+        usual = self._repeat
+        if usual is None or not self._answers_s <= now < self._repeat_until_s:
             return None
         self._answers_s = math.inf
         return usual.answer
 
     def tick(self, now: float) -> list[Effect]:
         """Process expired timers in chronological order."""
-        self._catch_up()
+        self._sync_timers()
         effects: list[Effect] = []
         timers, older_queriers = self._timers, self._older_queriers
         while True:
@@ -210,7 +210,7 @@ class MembershipHost:
                 due = older_s
                 self._forget_older(due)
             for timer in timers.pop_due(due):
-                effects += self._fall_due(timer, due)
+                effects += self._fire_timer(timer, due)
 
     @property
     def next_answer_s(self) -> float:
@@ -223,7 +223,7 @@ class MembershipHost:
 
     def next_deadline(self) -> float | None:
         """Return the time at which ``tick`` must next be called, or None if no timer is running."""
-        self._catch_up()
+        self._sync_timers()
         next_s = min(self._timers.next_s, self._older_queriers.next_s)
         return next_s if next_s < math.inf else None
 
@@ -233,33 +233,33 @@ class MembershipHost:
         return self._change(group, NO_SOURCE, now) if group in self._joined else []
 
     def _change(self, group: Address, new: SourceFilter, now: float) -> list[Effect]:
-        self._catch_up()
+        self._sync_timers()
         self._forget_older(now)
         known = self._joined.get(group)
         old = NO_SOURCE if known is None else known.wanted
         if old == new:
             return []
-        self._state_said = []
-        self._usual = None
+        self._cached_state_report = []
+        self._repeat = None
         if known is None:
             known = self._joined[group] = Joined(group, new, Timer(Due.ANSWER, group))
         elif new == NO_SOURCE:
             del self._joined[group]
             self._timers.discard(known.answer)
         known.wanted = new
-        if self._speaks_records:
+        if self._uses_records:
             return self._change_records(group, old, new, now)
         if old == NO_SOURCE:
             known.repeats_left = self._config.robustness - 1
             return self._report(known, now)
-        return self._say_leave(known) if new == NO_SOURCE else []
+        return self._send_leave(known) if new == NO_SOURCE else []
 
-    def _say_leave(self, gone: Joined) -> list[Effect]:
+    def _send_leave(self, gone: Joined) -> list[Effect]:
         """Send a leave if this host was the last to report the group (RFC 2236 section 3)."""
         has_leaves = self._version >= self._config.dialect.leaves_version
         if not (gone.spoke_last and has_leaves and self._config.leaves):
             return []
-        return self._say(membership.Leave(group=gone.group))
+        return self._send(membership.Leave(group=gone.group))
 
     def _change_records(
         self, group: Address, old: SourceFilter, new: SourceFilter, now: float
@@ -286,9 +286,9 @@ class MembershipHost:
         if change.done:
             del self._changes[group]
         else:
-            delay_s = self._chance.uniform(0, self._config.unsolicited_v3_s)
+            delay_s = self._rng.uniform(0, self._config.unsolicited_v3_s)
             self._timers.set(change.timer, now + delay_s)
-        return self._say_records(records)
+        return self._send_records(records)
 
     def _change_of(self, group: Address, change: Change) -> tuple[GroupRecord, ...]:
         """Build the state-change records (RFC 9776 section 5.1) and decrement their retransmission counts."""
@@ -317,7 +317,7 @@ class MembershipHost:
             return True
         return any(is_strange(frame, doubt, config.address, config.prefix_length) for doubt in config.ignores)
 
-    def _hear_query(self, query: membership.Query, now: float) -> None:
+    def _receive_query(self, query: membership.Query, now: float) -> None:
         if query.group is not None and query.group not in self._joined:
             return  # it is addressed to the group, so only members receive it
         config = self._config
@@ -326,54 +326,56 @@ class MembershipHost:
             present_s = self._robustness * self._query_interval_s + response_s
             self._older_queriers.set(query.version, now + present_s)
             if query.version < self._version:
-                self._follow_queriers()
-        if config.linux and self._speaks_records and query.version == config.dialect.records_version:
-            self._take_over_robustness(query.robustness)
-            self._take_over_interval(query.query_interval_s)
+                self._update_version()
+        if config.linux and self._uses_records and query.version == config.dialect.records_version:
+            self._adopt_robustness(query.robustness)
+            self._adopt_interval(query.query_interval_s)
         if not config.answers_queries:
             return
-        if self._speaks_records:
-            self._plan_records(query, now + response_s * self._chance.random() + config.extra_delay_s)
+        if self._uses_records:
+            self._schedule_records(query, now + response_s * self._rng.random() + config.extra_delay_s)
             return
         # A version 1 host ignores the group field (RFC 2236 section 2.4), but Linux does not.
         looks = config.linux or self._newest >= config.dialect.leaves_version
         group = query.group if looks else None
-        for one in self._joined.values() if group is None else self._joined_to(group):
+        for joined_group in self._joined.values() if group is None else self._joined_to(group):
             # Each group gets a separate random delay.
-            due_s = now + response_s * self._chance.random() + config.extra_delay_s
-            self._plan_report(one.answer, due_s, now + response_s + config.extra_delay_s)
+            due_s = now + response_s * self._rng.random() + config.extra_delay_s
+            self._schedule_report(joined_group.answer, due_s, now + response_s + config.extra_delay_s)
 
-    def _usual_after(self, read: membership.ControlFrame, query: membership.Query) -> Usual | None:
+    def _prepare_repeat(self, read: membership.ControlFrame, query: membership.Query) -> Usual | None:
         """Precompute the effect of repeating this query. Return None if ``hear_again`` cannot handle it."""
         config = self._config
         older = query.version if query.version < self._newest else None
-        if query.group is not None or any(one != older for one in self._older_queriers.pending()):
+        if query.group is not None or any(
+            version_seen != older for version_seen in self._older_queriers.pending()
+        ):
             return None
-        if self._speaks_records:
-            timer, said = self._general, self._state_said
+        if self._uses_records:
+            timer, report = self._general, self._cached_state_report
         elif len(self._joined) == 1:
             (known,) = self._joined.values()
-            version, said = known.said
+            version, report = known.said
             if version != self._version:
                 return None
             timer = known.answer
         else:
             return None
-        frames = [one.frame for one in said if isinstance(one, Send)]
+        frames = [effect.frame for effect in report if isinstance(effect, Send)]
         if len(frames) != 1 or not config.answers_queries:
             return None
         response_s = self._response_s(query)
         present_s = self._robustness * self._query_interval_s + response_s
         return Usual(read, timer, response_s, config.extra_delay_s, older, present_s, frames[0])
 
-    def _catch_up(self) -> None:
+    def _sync_timers(self) -> None:
         """Update the timers for the last query accepted by ``hear_again``."""
-        usual = self._usual
-        if not self._lags or usual is None:
+        usual = self._repeat
+        if not self._timers_stale or usual is None:
             return
-        self._lags = False
+        self._timers_stale = False
         if usual.older is not None:
-            self._older_queriers.set(usual.older, self._usual_until_s)
+            self._older_queriers.set(usual.older, self._repeat_until_s)
         if self._answers_s < math.inf:
             self._timers.set(usual.timer, self._answers_s)
             self._answers_s = math.inf
@@ -383,7 +385,7 @@ class MembershipHost:
         old_form = query.version == 1 and self._config.dialect is Dialect.IGMP
         return self._config.v1_response_s if old_form else query.max_response_s
 
-    def _take_over_robustness(self, said: int) -> None:
+    def _adopt_robustness(self, advertised: int) -> None:
         """Adopt the querier's robustness variable (QRV) as the number of transmissions, as Linux does.
 
         If the QRV is 0, IGMP reverts to the host's setting (sysctl igmp_qrv) and MLD keeps the previous
@@ -391,44 +393,44 @@ class MembershipHost:
         """
         own = self._config.robustness
         if self._config.dialect is Dialect.IGMP:
-            self._robustness = said or own
-        elif said:
-            self._robustness = max(said, min(_LEAST_ROBUSTNESS_OF_MLD, own))
+            self._robustness = advertised or own
+        elif advertised:
+            self._robustness = max(advertised, min(_MIN_MLD_ROBUSTNESS, own))
 
-    def _take_over_interval(self, said_s: float) -> None:
+    def _adopt_interval(self, advertised_s: float) -> None:
         """Adopt the querier's interval, which sets the older querier timeout (RFC 9776 section 8.12)."""
         unit_s = self._config.interval_unit_s
         if unit_s:
-            said_s = math.ceil(round(said_s / unit_s, 6)) * unit_s
-        self._query_interval_s = said_s or self._config.query_interval_s
+            advertised_s = math.ceil(round(advertised_s / unit_s, 6)) * unit_s
+        self._query_interval_s = advertised_s or self._config.query_interval_s
 
     def _forget_older(self, now: float) -> None:
         """Remove older-version queriers that have timed out."""
         if self._older_queriers.pop_due(now):
-            self._follow_queriers()
+            self._update_version()
 
     def _joined_to(self, group: Address) -> tuple[Joined, ...]:
         known = self._joined.get(group)
         return () if known is None else (known,)
 
-    def _follow_queriers(self) -> None:
+    def _update_version(self) -> None:
         """Switch to the version of the oldest querier present (RFC 9776 section 7.2.1)."""
         version = min((self._newest, *self._older_queriers.pending()))
         if version != self._version:
             self._version = version
-            self._speaks_records = version >= self._config.dialect.records_version
+            self._uses_records = version >= self._config.dialect.records_version
             answer_s = self._timers.at(self._general)
             self._forget_pending()
             if answer_s is not None and self._config.linux and self._config.dialect is Dialect.IGMP:
                 self._timers.set(self._general, answer_s)
 
-    def _plan_report(self, timer: Timer, due_s: float, latest_s: float) -> None:
+    def _schedule_report(self, timer: Timer, due_s: float, latest_s: float) -> None:
         """Schedule a report. A running timer is reset only if it would fire too late (RFC 2236 section 3)."""
         running_s = self._timers.at(timer)
         if running_s is None or latest_s < running_s:
             self._timers.set(timer, due_s)
 
-    def _plan_records(self, query: membership.Query, due_s: float) -> None:
+    def _schedule_records(self, query: membership.Query, due_s: float) -> None:
         """Schedule the response to a query according to the five rules of RFC 9776 section 5.2."""
         general_s = self._timers.at(self._general)
         if general_s is not None and general_s <= due_s:
@@ -448,43 +450,43 @@ class MembershipHost:
             known.queried = tuple(sorted({*known.queried, *query.sources}))
         self._timers.set(known.answer, due_s if pending_s is None else min(due_s, pending_s))
 
-    def _hear_report(self, group: Address) -> None:
+    def _receive_report(self, group: Address) -> None:
         """Suppress the pending report because another member has answered (RFC 2236 section 3).
 
         Version 3 has no report suppression, but Linux still suppresses the answer to a group-specific query.
         """
-        if self._speaks_records and not self._config.linux:
+        if self._uses_records and not self._config.linux:
             return
-        for one in self._joined_to(group):
-            self._timers.discard(one.answer)
-            if self._speaks_records:
-                one.queried = ()
+        for joined_group in self._joined_to(group):
+            self._timers.discard(joined_group.answer)
+            if self._uses_records:
+                joined_group.queried = ()
             else:
-                one.repeats_left = 0
-                one.spoke_last = False
+                joined_group.repeats_left = 0
+                joined_group.spoke_last = False
 
     # --- timers ---------------------------------------------------------------------------------------------
 
-    def _fall_due(self, timer: Timer, now: float) -> list[Effect]:
+    def _fire_timer(self, timer: Timer, now: float) -> list[Effect]:
         group = timer.group
         if timer.due is Due.REPEAT and group is not None:
             return self._report_change(group, now)
         if group is None:
             return self._report_state()
         known = self._joined[group]
-        if not self._speaks_records:
+        if not self._uses_records:
             return self._report(known, now)
         sources, known.queried = known.queried, ()
         record = self._current(known, sources)
-        return [] if record is None else self._say_records((record,))
+        return [] if record is None else self._send_records((record,))
 
     def _report_state(self) -> list[Effect]:
         """Report the current state of all joined groups."""
-        if not self._state_said:
-            found = (self._current(one, ()) for one in self._joined.values())
+        if not self._cached_state_report:
+            found = (self._current(joined_group, ()) for joined_group in self._joined.values())
             records = tuple(record for record in found if record is not None)
-            self._state_said = self._say_records(records) if records else []
-        return list(self._state_said)
+            self._cached_state_report = self._send_records(records) if records else []
+        return list(self._cached_state_report)
 
     def _current(self, known: Joined, queried: tuple[Address, ...]) -> GroupRecord | None:
         """Return the current-state record for a group or its queried sources, or None if no answer is due."""
@@ -498,12 +500,12 @@ class MembershipHost:
 
     def _forget_pending(self) -> None:
         """Cancel pending reports, as required after a version change (RFC 9776 section 7.2.1)."""
-        self._usual = None
+        self._repeat = None
         self._timers.clear()
         self._changes.clear()
-        for one in self._joined.values():
-            one.queried = ()
-            one.repeats_left = 0
+        for joined_group in self._joined.values():
+            joined_group.queried = ()
+            joined_group.repeats_left = 0
 
     # --- sending --------------------------------------------------------------------------------------------
 
@@ -512,21 +514,21 @@ class MembershipHost:
         known.spoke_last = True
         if known.repeats_left:
             known.repeats_left -= 1
-            delay_s = self._chance.uniform(0, self._config.unsolicited_v2_s)
+            delay_s = self._rng.uniform(0, self._config.unsolicited_v2_s)
             self._timers.set(known.answer, now + delay_s)
-        version, said = known.said
+        version, report = known.said
         if version != self._version:
-            said = self._say(membership.Report(version=self._version, group=known.group))
-            known.said = (self._version, said)
-        return list(said)
+            report = self._send(membership.Report(version=self._version, group=known.group))
+            known.said = (self._version, report)
+        return list(report)
 
-    def _say_records(self, records: tuple[GroupRecord, ...]) -> list[Effect]:
+    def _send_records(self, records: tuple[GroupRecord, ...]) -> list[Effect]:
         """Send records, split across as many reports as the MTU requires."""
         room = self._config.mtu - self._config.dialect.before_records
         parts = report_size.reports(records, room)
-        return [effect for part in parts for effect in self._say(membership.RecordReport(records=part))]
+        return [effect for part in parts for effect in self._send(membership.RecordReport(records=part))]
 
-    def _say(self, message: Message) -> list[Effect]:
+    def _send(self, message: Message) -> list[Effect]:
         config = self._config
         if not config.reports:
             return []

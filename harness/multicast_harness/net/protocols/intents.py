@@ -56,17 +56,17 @@ def intents(message: membership.Message) -> Iterator[tuple[Intent, Address]]:
 
 def heard(port: str, frame: membership.ControlFrame) -> MessageSeen:
     """Return the log entry for a received message."""
-    what, group = _words(frame.message, frame.source)
-    return MessageSeen(what=what, port=port, source=frame.source, group=group)
+    label, group = _label_and_group(frame.message, frame.source)
+    return MessageSeen(what=label, port=port, source=frame.source, group=group)
 
 
 def said(message: membership.Message, source: Address) -> MessageSeen:
     """Return the log entry for a sent message."""
-    what, group = _words(message, source)
-    return MessageSeen(what=what, port="", source=source, group=group, sent=True)
+    label, group = _label_and_group(message, source)
+    return MessageSeen(what=label, port="", source=source, group=group, sent=True)
 
 
-def _words(message: membership.Message, source: Address) -> tuple[str, Address | None]:
+def _label_and_group(message: membership.Message, source: Address) -> tuple[str, Address | None]:
     """Return a message's label and group.
 
     A report with records has a group only if it has exactly one record.

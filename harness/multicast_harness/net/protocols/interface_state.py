@@ -22,18 +22,18 @@ class Wants:
             filters.pop(socket, None)
         else:
             filters[socket] = wanted
-        return _together(filters.values())
+        return _merge_filters(filters.values())
 
     def passes(self, group: Address, source: Address) -> bool:
         """Return whether the interface accepts a group from a source."""
-        return any(one.passes(source) for one in self._wanted.get(group, {}).values())
+        return any(source_filter.passes(source) for source_filter in self._wanted.get(group, {}).values())
 
 
-def _together(filters: Iterable[SourceFilter]) -> SourceFilter:
+def _merge_filters(filters: Iterable[SourceFilter]) -> SourceFilter:
     found = tuple(filters)
-    if any(one.mode is FilterMode.EXCLUDE for one in found):
+    if any(source_filter.mode is FilterMode.EXCLUDE for source_filter in found):
         return EVERY_SOURCE
-    sources = {source for one in found for source in one.sources}
+    sources = {source for source_filter in found for source in source_filter.sources}
     if not sources:
         return NO_SOURCE
     return SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(sources, key=int)))

@@ -69,7 +69,7 @@ class FollowUps:
             rounds[source] = _Round(self._count - 1)
         if fresh and self._count > 1 and key not in self._sources_due:
             self._sources_due.set(key, now + self._interval_s)
-        self._tidy(key)
+        self._drop_finished_rounds(key)
         return [SpecificQuery(group=key[0], port=key[1], sources=fresh)] if fresh else []
 
     def group_answered(self, key: Key) -> None:
@@ -137,7 +137,7 @@ class FollowUps:
         answered = tuple(source for source, under_way in rounds.items() if under_way.answered)
         for under_way in rounds.values():
             under_way.left -= 1
-        self._tidy(key)
+        self._drop_finished_rounds(key)
         if key in self._sources:
             self._sources_due.set(key, now + self._interval_s)
         return [
@@ -146,7 +146,7 @@ class FollowUps:
             if sources
         ]
 
-    def _tidy(self, key: Key) -> None:
+    def _drop_finished_rounds(self, key: Key) -> None:
         rounds = {source: under_way for source, under_way in self._sources[key].items() if under_way.left > 0}
         if rounds:
             self._sources[key] = rounds

@@ -75,7 +75,7 @@ class MemberLearning:
     def report(self, port: str, message: membership.Report, source: Address, now: float) -> list[Effect]:
         """Process a report without sources, which is equivalent to IS_EX ({}) (RFC 9776 section 7.3.2)."""
         entry = (message.group, port)
-        if not self._enters(message.group) or self._not_in_ssm(message.group):
+        if not self._is_learnable(message.group) or self._ignores_any_source(message.group):
             return []
         effects = self._join(entry, source, now)
         if entry in self.table:
@@ -94,8 +94,8 @@ class MemberLearning:
             and not config.ignore_older_hosts
             and (config.source_filtering or version < config.dialect.leaves_version)
         )
-        return self._enters(group) and not (
-            noted or config.no_members_on_router_ports or self._not_in_ssm(group)
+        return self._is_learnable(group) and not (
+            noted or config.no_members_on_router_ports or self._ignores_any_source(group)
         )
 
     def refresh(self, known: KnownEntry, now: float) -> bool:
@@ -110,7 +110,7 @@ class MemberLearning:
     def leave(self, port: str, message: membership.Leave, source: Address, now: float) -> list[Effect]:
         """Process a leave, which is equivalent to TO_IN ({})."""
         entry = (message.group, port)
-        if entry not in self.table or self._not_in_ssm(message.group):
+        if entry not in self.table or self._ignores_any_source(message.group):
             return []
         return self._to_include_nothing(entry, source, now)
 
@@ -122,15 +122,15 @@ class MemberLearning:
         for record in message.records:
             if self.overflowed:
                 break
-            if not self._enters(record.group) or self._config.refuses(_alone(record), port):
+            if not self._is_learnable(record.group) or self._config.refuses(_as_report(record), port):
                 continue
-            if record.type in _MODE_EXCLUDE and self._not_in_ssm(record.group):
+            if record.type in _MODE_EXCLUDE and self._ignores_any_source(record.group):
                 continue
             entry = (record.group, port)
             if self._config.source_filtering:
                 effects += self._record(entry, record, source, now)
             else:
-                effects += self._coarse(entry, record, source, now)
+                effects += self._record_without_sources(entry, record, source, now)
         return effects
 
     def heed_query(self, query: membership.Query, now: float) -> None:
@@ -166,7 +166,9 @@ class MemberLearning:
         self._no_sources_until_s.clear()
         return self.table.clear(cause)
 
-    def _coarse(self, entry: Entry, record: GroupRecord, source: Address, now: float) -> list[Effect]:
+    def _record_without_sources(
+        self, entry: Entry, record: GroupRecord, source: Address, now: float
+    ) -> list[Effect]:
         """Process a record on a switch that does not track sources (RFC 4541 section 2.1.2)."""
         intent = intent_of(record)
         if self._config.every_record_joins:
@@ -199,7 +201,7 @@ class MemberLearning:
             return []
         self._confirm(entry, kind, sources)
         until_s = moment(now, self._config.membership_interval_s)
-        changes, queries = self.table.record(entry, kind, sources, until_s, _report_of(source))
+        changes, queries = self.table.record(entry, kind, sources, until_s, _report_cause(source))
         effects: list[Effect] = [*self._forget_older_hosts(changes)]
         return effects + self._follow_up(entry, queries, source, now)
 
@@ -213,14 +215,14 @@ class MemberLearning:
         until_s = moment(now, self._config.membership_interval_s)
         if self.table.refresh(KnownEntry(entry), until_s) or not self._admits(entry):
             return []
-        changes, queries = self.table.record(entry, kind, (), until_s, _report_of(source))
+        changes, queries = self.table.record(entry, kind, (), until_s, _report_cause(source))
         return [*changes, *self._follow_up(entry, queries, source, now)]
 
     def _to_include_nothing(self, entry: Entry, source: Address, now: float) -> list[Effect]:
         if self._cannot_leave(entry, now):
             return []
         until_s = moment(now, self._config.membership_interval_s)
-        queries = self.table.record(entry, RecordType.TO_IN, (), until_s, _report_of(source))[1]
+        queries = self.table.record(entry, RecordType.TO_IN, (), until_s, _report_cause(source))[1]
         return self._follow_up(entry, queries, source, now)
 
     def _confirm(self, entry: Entry, kind: RecordType, sources: tuple[Address, ...]) -> None:
@@ -262,10 +264,10 @@ class MemberLearning:
             effects += sent
         return effects
 
-    def _enters(self, group: Address) -> bool:
+    def _is_learnable(self, group: Address) -> bool:
         return can_have_members(group) and not self._config.never_prunes(group)
 
-    def _not_in_ssm(self, group: Address) -> bool:
+    def _ignores_any_source(self, group: Address) -> bool:
         """Return whether any-source joins are ignored for this SSM group (RFC 4604 section 2.2.1)."""
         return not self._config.any_source_in_ssm and source_specific(group)
 
@@ -309,9 +311,9 @@ class MemberLearning:
         return changes
 
 
-def _alone(record: GroupRecord) -> membership.RecordReport:
+def _as_report(record: GroupRecord) -> membership.RecordReport:
     return membership.RecordReport(records=(record,))
 
 
-def _report_of(source: Address) -> Cause:
+def _report_cause(source: Address) -> Cause:
     return caused_by(CauseKind.REPORT, source)

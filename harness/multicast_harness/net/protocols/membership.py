@@ -105,7 +105,7 @@ class MembershipTable:
         before, self._static = self._static, dict.fromkeys(static)
         gone = [entry for entry in before if entry not in self._static]
         come = [entry for entry in self._static if entry not in before]
-        return [change for entry in (*gone, *come) for change in self._settle(entry, cause)]
+        return [change for entry in (*gone, *come) for change in self._sync_filter(entry, cause)]
 
     # --- reports --------------------------------------------------------------------------------------------
 
@@ -146,7 +146,7 @@ class MembershipTable:
                 queries = self._block(entry, named)
             case _:
                 assert_never(kind)
-        return self._settle(entry, cause), queries
+        return self._sync_filter(entry, cause), queries
 
     def _to_include(self, entry: Entry, named: dict[Address, None], until_s: float) -> Queries:
         """INCLUDE (A), TO_IN (B): A+B, query A-B. EXCLUDE (X,Y), TO_IN (A): X+A, Y-A, query X-A and group."""
@@ -180,7 +180,7 @@ class MembershipTable:
         for source in old.wanted:
             if source not in named:
                 self._drop_timer(entry, source)
-        self._keep(entry, kept)
+        self._store_sources(entry, kept)
         self._group_timers.set(entry, until_s)
         self._queried.discard(entry)
         return Queries(sources=tuple(kept.wanted)) if changed else NO_QUERIES
@@ -196,7 +196,7 @@ class MembershipTable:
             if source not in held.wanted:
                 held.wanted[source] = None
                 self._source_timers.set((entry, source), group_until_s)
-        self._keep(entry, held)
+        self._store_sources(entry, held)
         return Queries(sources=queried)
 
     def _want(self, entry: Entry, named: dict[Address, None], until_s: float) -> None:
@@ -230,10 +230,10 @@ class MembershipTable:
     def end(self, entry: Entry, queries: Queries, cause: Cause) -> list[TableChange]:
         """Treat these queries as unanswered, which implements fast leave (RFC 4541 section 2.1.1)."""
         for source in queries.sources:
-            self._source_over(entry, source)
+            self._expire_source(entry, source)
         if queries.group:
-            self._group_over(entry)
-        return self._settle(entry, cause)
+            self._expire_group(entry)
+        return self._sync_filter(entry, cause)
 
     # --- time and removal -----------------------------------------------------------------------------------
 
@@ -245,12 +245,12 @@ class MembershipTable:
             for entry, source in self._source_timers.pop_due(at_s):
                 queried = (entry, source) in self._queried
                 causes[entry] = _LEFT_SOURCE if queried else _AGED_SOURCE
-                self._source_over(entry, source)
+                self._expire_source(entry, source)
             for entry in self._group_timers.pop_due(at_s):
                 causes[entry] = _LEFT if entry in self._queried else _AGED
-                self._group_over(entry)
+                self._expire_group(entry)
             for entry, cause in causes.items():
-                changes += self._settle(entry, cause)
+                changes += self._sync_filter(entry, cause)
         return changes
 
     def drop_port(self, port: str, cause: Cause) -> list[TableChange]:
@@ -285,11 +285,11 @@ class MembershipTable:
             for source in tuple(self._sources[entry].wanted) if entry in self._sources else ():
                 self._drop_timer(entry, source)
             self._sources.pop(entry, None)
-            self._group_over(entry)
-            changes += self._settle(entry, cause)
+            self._expire_group(entry)
+            changes += self._sync_filter(entry, cause)
         return changes
 
-    def _source_over(self, entry: Entry, source: Address) -> None:
+    def _expire_source(self, entry: Entry, source: Address) -> None:
         """Expire a source: delete it, or block it if the entry has a group timer (RFC 9776 section 6.3)."""
         self._drop_timer(entry, source)
         held = self._sources.get(entry)
@@ -298,20 +298,20 @@ class MembershipTable:
         del held.wanted[source]
         if entry in self._group_timers:
             held.refused[source] = None
-        self._keep(entry, held)
+        self._store_sources(entry, held)
 
-    def _group_over(self, entry: Entry) -> None:
+    def _expire_group(self, entry: Entry) -> None:
         """Expire the group timer, leaving INCLUDE mode with the requested sources (RFC 9776 section 6.5)."""
         self._group_timers.discard(entry)
         self._queried.discard(entry)
         if (held := self._sources.get(entry)) is not None:
-            self._keep(entry, _Sources(wanted=held.wanted))
+            self._store_sources(entry, _Sources(wanted=held.wanted))
 
     def _drop_timer(self, entry: Entry, source: Address) -> None:
         self._source_timers.discard((entry, source))
         self._queried.discard((entry, source))
 
-    def _keep(self, entry: Entry, sources: _Sources) -> None:
+    def _store_sources(self, entry: Entry, sources: _Sources) -> None:
         if sources.wanted or sources.refused:
             self._sources[entry] = sources
         else:
@@ -330,7 +330,7 @@ class MembershipTable:
             return None
         return SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(held.wanted, key=int)))
 
-    def _settle(self, entry: Entry, cause: Cause) -> list[TableChange]:
+    def _sync_filter(self, entry: Entry, cause: Cause) -> list[TableChange]:
         """Return the change that brings the data plane's filter of the entry up to date, if there is one."""
         before, after = self._filters.get(entry), self._filter(entry)
         if before == after:

@@ -56,4 +56,6 @@ def refuses(refused: Iterable[RefusedGroups], message: membership.Message, port:
             groups = tuple(record.group for record in records)
         case _:
             assert_never(message)
-    return bool(groups) and all(any(one.includes(group, port) for one in refused) for group in groups)
+    return bool(groups) and all(
+        any(group_filter.includes(group, port) for group_filter in refused) for group in groups
+    )

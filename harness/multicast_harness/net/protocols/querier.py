@@ -29,7 +29,7 @@ from multicast_harness.net.wire import membership
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address, RecordType
 
-_EVERY_SOURCE_BUT = (RecordType.IS_EX, RecordType.TO_EX)
+_EXCLUDE_RECORDS = (RecordType.IS_EX, RecordType.TO_EX)
 _STARTED = Cause(kind=CauseKind.QUERIER_STARTED)
 _STOPPED = Cause(kind=CauseKind.QUERIER_STOPPED)
 _CONFIGURED = Cause(kind=CauseKind.QUERIER_CONFIGURED)
@@ -46,18 +46,18 @@ class Querier:
     ) -> None:
         self._config = config
         self._ports = tuple(ports)
-        self._is_alone = election is None
+        self._is_standalone = election is None
         self._election = election or Election(
             interval_s=config.other_querier_present_interval_s, zero_address_wins=config.zero_address_wins
         )
         self._election.yields = config.yields
         self._running = False
-        self._stands_at_s: float | None = None
-        self._stands_because = _STARTED
+        self._candidacy_at_s: float | None = None
+        self._candidacy_cause = _STARTED
         self._next_general_s: float | None = None
         self._startup_left = 0
         self._general_queries = 0
-        self._general_said: tuple[tuple[str, ...], list[Effect]] | None = None
+        self._cached_general: tuple[tuple[str, ...], list[Effect]] | None = None
         """The ports and effects of the last general query, cached for the next one."""
         self._follow_ups = FollowUps(
             count=config.last_member_count,
@@ -106,10 +106,10 @@ class Querier:
             return []
         self._running = True
         if self._config.start_delay_s:
-            self._stands_at_s = now + self._config.start_delay_s
-            self._stands_because = cause
+            self._candidacy_at_s = now + self._config.start_delay_s
+            self._candidacy_cause = cause
             return []
-        return self._stand(now, cause)
+        return self._enter_election(now, cause)
 
     def stop(self, now: float, cause: Cause = _STOPPED) -> list[Effect]:
         """Stop sending queries, as when a querier fails or is disabled.
@@ -117,15 +117,15 @@ class Querier:
         A switch keeps tracking other queriers. A standalone router stops listening and forgets them.
         """
         self._running = False
-        self._stands_at_s = None
-        if self._is_alone:
-            return self._election.forget_all(cause) + self._follow(now)
-        return self._election.withdraw(cause, self._next_general_s) + self._follow(now)
+        self._candidacy_at_s = None
+        if self._is_standalone:
+            return self._election.forget_all(cause) + self._apply_election(now)
+        return self._election.withdraw(cause, self._next_general_s) + self._apply_election(now)
 
     def go_on_for(self, other: Querier) -> list[Effect]:
         """Take over from a querier whose settings apply until its next query, as on a Linux bridge."""
         self._running = other._running
-        self._stands_at_s, self._stands_because = other._stands_at_s, other._stands_because
+        self._candidacy_at_s, self._candidacy_cause = other._candidacy_at_s, other._candidacy_cause
         self._next_general_s, self._startup_left = other._next_general_s, other._startup_left
         return [] if self.acting else self._election.stand(self._config.address, _CONFIGURED)
 
@@ -164,7 +164,7 @@ class Querier:
         match read.message:
             case membership.Report(group=group):
                 pass
-            case membership.RecordReport(records=(record,)) if record.type in _EVERY_SOURCE_BUT:
+            case membership.RecordReport(records=(record,)) if record.type in _EXCLUDE_RECORDS:
                 group = record.group
             case _:
                 return False
@@ -174,7 +174,7 @@ class Querier:
 
     def receive_query(self, source: Address, now: float, port: str = "") -> list[Effect]:
         """Process another querier's query. A lower address silences this querier (RFC 9776 section 6.6.2)."""
-        return self._election.hear(source, port, now) + self._follow(now)
+        return self._election.hear(source, port, now) + self._apply_election(now)
 
     def query_group(self, group: Address, port: str, now: float) -> list[Effect]:
         """Query a port for remaining members of a group (RFC 2236 section 3).
@@ -221,10 +221,10 @@ class Querier:
     def tick(self, now: float) -> list[Effect]:
         """Process expired timers."""
         effects = self._election.expire(now)
-        if self._stands_at_s is not None and self._stands_at_s <= now:
-            self._stands_at_s = None
-            effects += self._stand(now, self._stands_because)
-        effects += self._follow(now)
+        if self._candidacy_at_s is not None and self._candidacy_at_s <= now:
+            self._candidacy_at_s = None
+            effects += self._enter_election(now, self._candidacy_cause)
+        effects += self._apply_election(now)
         if self._next_general_s is not None and self._next_general_s <= now:
             effects += self._send_general(now)
         return effects + self._send_specific(self._follow_ups.due(now))
@@ -235,14 +235,14 @@ class Querier:
             self._next_general_s,
             self._follow_ups.next_deadline(),
             self._election.next_deadline(),
-            self._stands_at_s,
+            self._candidacy_at_s,
         )
 
-    def _stand(self, now: float, cause: Cause) -> list[Effect]:
+    def _enter_election(self, now: float, cause: Cause) -> list[Effect]:
         self._startup_left = self._config.startup_query_count
-        return self._election.stand(self._config.address, cause) + self._follow(now)
+        return self._election.stand(self._config.address, cause) + self._apply_election(now)
 
-    def _follow(self, now: float) -> list[Effect]:
+    def _apply_election(self, now: float) -> list[Effect]:
         """Start or stop sending queries according to the election result (RFC 2236 section 7).
 
         A Linux bridge that takes over begins with startup queries.
@@ -300,9 +300,9 @@ class Querier:
         startup_s, usual_s = self._config.startup_query_interval_s, self._config.query_interval_s
         self._next_general_s = now + (startup_s if self._startup_left else usual_s)
         renamed = self._election.stand(self._config.address, _CONFIGURED)
-        if self._general_said is None or self._general_said[0] != self._ports:
-            self._general_said = (self._ports, self._send(self._general(), self._ports))
-        return renamed + self._general_said[1]
+        if self._cached_general is None or self._cached_general[0] != self._ports:
+            self._cached_general = (self._ports, self._send(self._general(), self._ports))
+        return renamed + self._cached_general[1]
 
     def _send_specific(self, queries: Iterable[SpecificQuery]) -> list[Effect]:
         """Send specific queries, splitting any whose sources do not fit in one frame."""

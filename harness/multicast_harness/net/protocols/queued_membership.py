@@ -52,7 +52,7 @@ class QueuedMembershipTable(MembershipTable):
         super().__init__()
         self._queue = queue
         self._own: dict[Address, None] = {}
-        self._deserted: dict[Address, None] = {}
+        self._empty_groups: dict[Address, None] = {}
         self._now_s = 0.0
 
     def refresh(self, known: KnownEntry, until_s: float) -> bool:
@@ -71,14 +71,14 @@ class QueuedMembershipTable(MembershipTable):
             group = entry[0]
             self._own[group] = None
             self._queue.reported(group)
-            changes += self._count_no_longer(group, cause)
+            changes += self._unregister(group, cause)
         return changes, queries
 
     def end(self, entry: Entry, queries: Queries, cause: Cause) -> list[TableChange]:
         """Apply a fast leave. The group keeps its place in the queue."""
         changes, group = super().end(entry, queries, cause), entry[0]
-        if group in self._own and group not in self._deserted and not self.ports_of(group):
-            self._deserted[group] = None
+        if group in self._own and group not in self._empty_groups and not self.ports_of(group):
+            self._empty_groups[group] = None
             changes.append(_registered(group, True, _LEFT))
         return changes
 
@@ -90,7 +90,7 @@ class QueuedMembershipTable(MembershipTable):
             for port in self.ports_of(group):
                 if (at_s := self._group_timers.at((group, port))) is not None and at_s <= now:
                     changes += self._remove([(group, port)], _AGED)
-            if self._ageing(group):
+            if self._expiry_times(group):
                 break
             changes += self._forget(group, _AGED)
         return changes
@@ -108,9 +108,9 @@ class QueuedMembershipTable(MembershipTable):
         group = self._queue.first
         if group is None or group not in self._own:
             return None
-        return max(self._now_s, min(self._ageing(group), default=self._now_s))
+        return max(self._now_s, min(self._expiry_times(group), default=self._now_s))
 
-    def _ageing(self, group: Address) -> tuple[float, ...]:
+    def _expiry_times(self, group: Address) -> tuple[float, ...]:
         """Return the expiry times of a group's members. Static members have none."""
         moments = (self._group_timers.at((group, port)) for port in self.ports_of(group))
         return tuple(at_s for at_s in moments if at_s is not None)
@@ -118,12 +118,12 @@ class QueuedMembershipTable(MembershipTable):
     def _forget(self, group: Address, cause: Cause) -> list[TableChange]:
         self._queue.forget(group)
         del self._own[group]
-        return self._count_no_longer(group, cause)
+        return self._unregister(group, cause)
 
-    def _count_no_longer(self, group: Address, cause: Cause) -> list[TableChange]:
-        if group not in self._deserted:
+    def _unregister(self, group: Address, cause: Cause) -> list[TableChange]:
+        if group not in self._empty_groups:
             return []
-        del self._deserted[group]
+        del self._empty_groups[group]
         return [_registered(group, False, cause)]
 
 

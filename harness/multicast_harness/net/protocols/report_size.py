@@ -13,7 +13,7 @@ from multicast_harness.net.wire.membership import GroupRecord, RecordType
 
 _HEAD = 4
 """Size of the fields before a record's group address: type, auxiliary data length and number of sources."""
-_UNDIVIDED = (RecordType.IS_EX, RecordType.TO_EX)
+_UNSPLITTABLE = (RecordType.IS_EX, RecordType.TO_EX)
 """Record types that are truncated instead of split, because a second record would replace the first."""
 
 
@@ -35,7 +35,7 @@ def reports(records: tuple[GroupRecord, ...], room: int) -> list[tuple[GroupReco
 
 def _parts(record: GroupRecord, left: int, room: int) -> Iterator[GroupRecord]:
     """Split a record to fit the ``left`` octets of this report and the ``room`` octets of each later one."""
-    if record.type in _UNDIVIDED:
+    if record.type in _UNSPLITTABLE:
         yield replace(record, sources=record.sources[: _sources_in(room, record)])
         return
     first, fits = 0, _sources_in(left, record)

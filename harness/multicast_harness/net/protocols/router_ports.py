@@ -43,18 +43,18 @@ class RouterPortTable:
     def configure(self, static: Sequence[str], cause: Cause) -> list[TableChange]:
         """Set the static router ports."""
         self._static = frozenset(static)
-        return self._settle(cause)
+        return self._update_ports(cause)
 
     def crowd(self, ports: frozenset[str]) -> list[TableChange]:
         """Set the ports that are treated as router ports because they exceed the group limit."""
         if ports == self._crowded:
             return []
         more, self._crowded = ports - self._crowded, ports
-        return self._settle(_CROWDED if more else _CROWDED_NO_LONGER)
+        return self._update_ports(_CROWDED if more else _CROWDED_NO_LONGER)
 
     def learn(self, port: str, until_s: float, cause: Cause) -> list[TableChange]:
         """Record a query received on this port."""
-        return self._enter((port, None), until_s, cause)
+        return self._add((port, None), until_s, cause)
 
     def learn_neighbour(
         self, port: str, neighbour: Address, until_s: float, cause: Cause
@@ -63,46 +63,46 @@ class RouterPortTable:
         known = (port, neighbour) in self._learnt
         if not known and len(self._learnt) - len(self._querier_ports()) >= MOST_NEIGHBOURS:
             return []
-        return self._enter((port, neighbour), until_s, cause)
+        return self._add((port, neighbour), until_s, cause)
 
     def forget_neighbour(self, port: str, neighbour: Address, cause: Cause) -> list[TableChange]:
         """Remove a PIM neighbour that sent a hello with a hold time of 0 (RFC 7761 section 4.3.1)."""
-        self._take_out((port, neighbour))
-        return self._settle(cause)
+        self._remove((port, neighbour))
+        return self._update_ports(cause)
 
     def forget_neighbours(self, cause: Cause) -> list[TableChange]:
         """Remove all PIM neighbours, after learning from hellos has been disabled."""
         for reason in self._learnt.pending():
             if reason[1] is not None:
-                self._take_out(reason)
-        return self._settle(cause)
+                self._remove(reason)
+        return self._update_ports(cause)
 
     def expire(self, now: float) -> list[TableChange]:
         """Remove expired queriers and neighbours, earliest first."""
         changes: list[TableChange] = []
         for reason in self._learnt.pop_due(now):
-            self._take_out(reason)
-            changes += self._settle(_QUERIERS_AGED if reason[1] is None else _NEIGHBOUR_AGED)
+            self._remove(reason)
+            changes += self._update_ports(_QUERIERS_AGED if reason[1] is None else _NEIGHBOUR_AGED)
         return changes
 
     def port_down(self, port: str, cause: Cause) -> list[TableChange]:
         """Mark a port as down and discard the state learned on it."""
         self._down.add(port)
         for neighbour in tuple(self._reasons_at.get(port, ())):
-            self._take_out((port, neighbour))
-        return self._settle(cause)
+            self._remove((port, neighbour))
+        return self._update_ports(cause)
 
     def port_up(self, port: str, cause: Cause) -> list[TableChange]:
         """Mark a port as up, so that it can be a router port again."""
         self._down.discard(port)
-        return self._settle(cause)
+        return self._update_ports(cause)
 
     def clear(self, cause: Cause) -> list[TableChange]:
         """Remove all router ports. Static ports stay removed until ``configure`` is called again."""
         self._learnt.clear()
         self._reasons_at.clear()
         self._static = self._crowded = frozenset()
-        return self._settle(cause)
+        return self._update_ports(cause)
 
     def next_deadline(self) -> float | None:
         """Return the time at which the next learned querier or neighbour expires."""
@@ -111,16 +111,16 @@ class RouterPortTable:
     def _querier_ports(self) -> tuple[str, ...]:
         return tuple(port for port, reasons in self._reasons_at.items() if None in reasons)
 
-    def _enter(self, reason: _Reason, until_s: float, cause: Cause) -> list[TableChange]:
+    def _add(self, reason: _Reason, until_s: float, cause: Cause) -> list[TableChange]:
         port, neighbour = reason
         new = reason not in self._learnt
         self._learnt.set(reason, until_s)
         if not new:
             return []
         self._reasons_at.setdefault(port, {})[neighbour] = None
-        return self._settle(cause)
+        return self._update_ports(cause)
 
-    def _take_out(self, reason: _Reason) -> None:
+    def _remove(self, reason: _Reason) -> None:
         port, neighbour = reason
         self._learnt.discard(reason)
         reasons = self._reasons_at.get(port, {})
@@ -128,7 +128,7 @@ class RouterPortTable:
         if not reasons:
             self._reasons_at.pop(port, None)
 
-    def _settle(self, cause: Cause) -> list[TableChange]:
+    def _update_ports(self, cause: Cause) -> list[TableChange]:
         before = self.ports
         self.ports = tuple(
             port

@@ -62,7 +62,7 @@ class SnoopingSwitch:
         self._down: set[str] = set()
         self._config = self._checked(config)
         self._on = config.snooping
-        self._note_ports()
+        self._update_port_lists()
         self._learning = MemberLearning(config, queue)
         self._routers = RouterPortTable(self._ports)
         self._election = Election(interval_s=config.other_querier_interval_s, zero_address_wins=False)
@@ -72,7 +72,7 @@ class SnoopingSwitch:
         self._suppression = ReportSuppression()
         self._damaged = 0
         self._rejected = 0
-        self._meanings = FrameMeanings(self._learning)
+        self._classifier = FrameMeanings(self._learning)
         self._relayed: tuple[object, tuple[Send, ...]] = (None, ())
         """The arguments and effects of the last relay, cached because the same query arrives repeatedly."""
 
@@ -138,42 +138,42 @@ class SnoopingSwitch:
         was_on = self._on
         self._config = self._checked(config)
         self._on = config.snooping
-        self._note_ports()
+        self._update_port_lists()
         effects: list[Effect] = [*self._learning.configure(config, _SOURCES_NOT_KEPT)]
         if config.snooping and not was_on:
             return self._open(now, _SWITCHED_ON, again=config.remembers_querier)
         if not config.snooping:
             effects += self._flush(_SWITCHED_OFF, remember=config.remembers_querier) if was_on else []
-            return effects + self._settle(now)
+            return effects + self._update_mode(now)
         effects += self._learning.configure_static(_CONFIGURED)
         effects += self._routers.configure(config.static_router_ports, _CONFIGURED)
         if not config.learn_router_from_pim:
             effects += self._routers.forget_neighbours(_CONFIGURED)
         if not config.report_suppression:
             self._suppression.clear()
-        return effects + self._set_querier(now, _QUERIER_CONFIGURED) + self._settle(now)
+        return effects + self._set_querier(now, _QUERIER_CONFIGURED) + self._update_mode(now)
 
     def port_down(self, port: str, now: float) -> list[Effect]:
         """Handle a link going down by discarding the state learned on the port.
 
         A querier behind the port remains known until it times out (measured on Linux 6.18).
         """
-        self._set_up(port, False)
+        self._set_link_state(port, False)
         if self._config.keep_on_link_down:
-            return self._settle(now)
+            return self._update_mode(now)
         cause = Cause(kind=CauseKind.PORT_DOWN, port=port)
         effects: list[Effect] = [*self._learning.drop_port(port, cause)]
         effects += self._routers.port_down(port, cause)
-        return effects + self._settle(now)
+        return effects + self._update_mode(now)
 
     def port_up(self, port: str, now: float) -> list[Effect]:
         """Handle a link coming up. The querier immediately queries the port (RFC 4541 section 2.1.1 (4))."""
-        self._set_up(port, True)
+        self._set_link_state(port, True)
         cause = Cause(kind=CauseKind.PORT_UP, port=port)
         effects: list[Effect] = [*self._routers.port_up(port, cause)]
         if self._querier is not None:
             effects += self._querier.query_port(port)
-        return effects + self._settle(now)
+        return effects + self._update_mode(now)
 
     def topology_change(self, now: float) -> list[Effect]:
         """Handle a spanning tree topology change anywhere in the network (RFC 4541 section 2.1.1 (4)).
@@ -191,10 +191,10 @@ class SnoopingSwitch:
                 return self._query_without_address()
             case TopologyChange.FLOOD | TopologyChange.SOLICIT_AT_ROOT:
                 self._forwarding.flood_for(self._config.topology_change_queries)
-                return self._settle(now)
+                return self._update_mode(now)
             case TopologyChange.SOLICIT:
                 self._forwarding.flood_for(self._config.topology_change_queries)
-                return self._settle(now) + self._solicit(now)
+                return self._update_mode(now) + self._solicit(now)
             case _:
                 assert_never(self._config.on_topology_change)
 
@@ -206,7 +206,7 @@ class SnoopingSwitch:
         Frames of other protocols are never relayed here. The switch learns from PIM hellos, but the data
         plane forwards them.
         """
-        self._known(port)
+        self._check_port(port)
         if port in self._down:
             return []
         try:
@@ -217,7 +217,7 @@ class SnoopingSwitch:
             self._damaged += 1
             return []
         if read is None:
-            return self._hear_others(port, frame, now) if self._on else []
+            return self._receive_other(port, frame, now) if self._on else []
         return self._snoop(port, frame, read, now) if self._on else self._relay(frame, self._flooded, port)
 
     def refresh(self, port: str, frame: bytes, now: float) -> Sequence[str] | None:
@@ -240,7 +240,7 @@ class SnoopingSwitch:
             or not self._learning.refresh(entry, now)
         ):
             return None
-        ports = self._where(meaning.to)
+        ports = self._relay_ports(meaning.to)
         if ports is not meaning.ports:
             meaning.ports = ports
             meaning.onward = tuple(name for name in ports if name != meaning.port)
@@ -262,13 +262,13 @@ class SnoopingSwitch:
 
     def meaning(self, port: str, frame: bytes) -> FrameMeaning:
         """Classify a frame received on a port."""
-        return self._meanings.of(port, frame, self._config)
+        return self._classifier.of(port, frame, self._config)
 
     def tick(self, now: float) -> list[Effect]:
         """Process expired timers."""
         effects: list[Effect] = [*self._learning.expire(now), *self._routers.expire(now)]
         effects += self._election.expire(now) if self._querier is None else self._querier.tick(now)
-        return effects + self._settle(now)
+        return effects + self._update_mode(now)
 
     def next_deadline(self, before_s: float = math.inf) -> float | None:
         """Return the time at which ``tick`` must next be called, or None if no timer is running.
@@ -286,7 +286,7 @@ class SnoopingSwitch:
 
     def _snoop(self, port: str, frame: bytes, read: membership.ControlFrame, now: float) -> list[Effect]:
         if not self._config.reads(router_alert=read.router_alert):
-            return self._relay(frame, self._where_data_goes(read.destination), port)
+            return self._relay(frame, self._data_ports(read.destination), port)
         if not self._config.understands(read.message):
             return [heard(port, read), *self._relay(frame, self._flooded, port)]
         if not passes(self._config, read):
@@ -310,7 +310,7 @@ class SnoopingSwitch:
                 effects += self._learning.report(port, message, read.source, now)
             case membership.Leave():
                 effects += self._learning.leave(port, message, read.source, now)
-                effects += self._heed_global_leave(message, now)
+                effects += self._handle_global_leave(message, now)
                 relays = self._relays_leave(message, port)
                 to = self._config.relay_records_to
             case membership.RecordReport():
@@ -322,7 +322,7 @@ class SnoopingSwitch:
         effects += self._routers.crowd(self._learning.crowded(self._ports))
         if self._learning.overflowed:
             return effects + self._overflow() + self._relay(frame, self._flooded, port)
-        return effects + self._relay(frame, self._where(to), port) if relays else effects
+        return effects + self._relay(frame, self._relay_ports(to), port) if relays else effects
 
     def _learn_from_query(
         self, port: str, read: membership.ControlFrame, query: membership.Query, now: float
@@ -346,21 +346,21 @@ class SnoopingSwitch:
         self._expect_answers(query.group, now + response_s)
         if query.group is None:
             self._forwarding.queries_passed()
-        return effects + self._settle(now, response_s)
+        return effects + self._update_mode(now, response_s)
 
-    def _hear_others(self, port: str, frame: bytes, now: float) -> list[Effect]:
+    def _receive_other(self, port: str, frame: bytes, now: float) -> list[Effect]:
         """Learn a router port from a PIM hello or, if the port list is shared, the other family's query."""
         found = read_any(frame) if self._config.one_list_of_routers else None
         if found is None or not isinstance(found[1].message, membership.Query):
-            return self._hear_pim(port, frame, now)
+            return self._receive_pim(port, frame, now)
         source = found[1].source
         if source.is_unspecified and not self._config.learn_router_from_zero:
             return []
         until_s = moment(now, self._config.router_port_interval_s)
         cause = caused_by(CauseKind.QUERY, source)
-        return [*self._routers.learn(port, until_s, cause), *self._settle(now)]
+        return [*self._routers.learn(port, until_s, cause), *self._update_mode(now)]
 
-    def _hear_pim(self, port: str, frame: bytes, now: float) -> list[Effect]:
+    def _receive_pim(self, port: str, frame: bytes, now: float) -> list[Effect]:
         """Learn a router port for a hello's hold time, where 0 removes it (RFC 7761 section 4.3.1).
 
         The Linux bridge ignores the hold time. Hellos of the other address family are left to that family's
@@ -386,7 +386,7 @@ class SnoopingSwitch:
         else:
             goodbye = caused_by(CauseKind.PIM_GOODBYE, hello.source)
             effects += self._routers.forget_neighbour(port, hello.source, goodbye)
-        return effects + self._settle(now)
+        return effects + self._update_mode(now)
 
     # --- relaying -------------------------------------------------------------------------------------------
 
@@ -428,45 +428,48 @@ class SnoopingSwitch:
                     group for group in self._suppression.with_records if self._learning.table.ports_of(group)
                 )
 
-    def _where(self, to: RelayTo) -> tuple[str, ...]:
+    def _relay_ports(self, to: RelayTo) -> tuple[str, ...]:
         if self._config.floods_reports and self._forwarding.floods_everything:
             return self._flooded
         return self._routers.ports if to is RelayTo.ROUTER_PORTS else self._flooded
 
-    def _where_data_goes(self, group: Address) -> tuple[str, ...]:
+    def _data_ports(self, group: Address) -> tuple[str, ...]:
         """Return the egress ports for a trapped frame that is treated as data, as on a Linux bridge."""
         if self._forwarding.floods_everything or group == ALL_NODES:
             return self._flooded
         return tuple(dict.fromkeys((*self._learning.table.ports_of(group), *self._routers.ports)))
 
     def _relay(self, frame: bytes, ports: Iterable[str], ingress: str) -> list[Effect]:
-        what = (frame, ports, ingress)
-        if what != self._relayed[0]:
-            self._relayed = (what, tuple(Send(port=port, frame=frame) for port in ports if port != ingress))
+        arguments = (frame, ports, ingress)
+        if arguments != self._relayed[0]:
+            self._relayed = (
+                arguments,
+                tuple(Send(port=port, frame=frame) for port in ports if port != ingress),
+            )
         return list(self._relayed[1])
 
     # --- messages sent by the switch ------------------------------------------------------------------------
 
-    def _heed_global_leave(self, message: membership.Leave, now: float) -> list[Effect]:
+    def _handle_global_leave(self, message: membership.Leave, now: float) -> list[Effect]:
         """Send a query immediately in response to a Catalyst global leave (group 0.0.0.0)."""
         if self._querier is None or not message.group.is_unspecified:
             return []
-        return self._querier.query_at_once(now) + self._settle(now)
+        return self._querier.query_at_once(now) + self._update_mode(now)
 
     def _query_without_address(self) -> list[Effect]:
         dialect = self._config.dialect
         version = dialect.leaves_version if self._querier is None else self._querier.config.version
         query = membership.Query(version=version, max_response_s=self._config.topology_change_response_s)
-        return self._say(query, dialect.unspecified, self._up)
+        return self._originate(query, dialect.unspecified, self._up)
 
     def _solicit(self, now: float) -> list[Effect]:
         dialect, own = self._config.dialect, self._config.querier
         source = dialect.unspecified if own is None else own.address
         leave = membership.Leave(group=dialect.unspecified)
-        effects = self._say(leave, source, self._routers.ports)
-        return effects + self._heed_global_leave(leave, now)
+        effects = self._originate(leave, source, self._routers.ports)
+        return effects + self._handle_global_leave(leave, now)
 
-    def _say(
+    def _originate(
         self, message: membership.Query | membership.Leave, source: Address, ports: Sequence[str]
     ) -> list[Effect]:
         """Send a message that the switch originates. If ``ports`` is empty, nothing is sent or logged."""
@@ -484,7 +487,7 @@ class SnoopingSwitch:
         ``again`` means that hosts have already answered the remembered querier.
         """
         self._forwarding.forget()
-        effects = self._settle(now)
+        effects = self._update_mode(now)
         if not self._on:
             return effects
         effects += self._learning.configure_static(_CONFIGURED)
@@ -492,7 +495,7 @@ class SnoopingSwitch:
         effects += self._election.wake(cause) + self._set_querier(now, cause)
         if again:
             self._forwarding.hosts_have_answered()
-        return effects + self._settle(now)
+        return effects + self._update_mode(now)
 
     def _flush(self, cause: Cause, *, remember: bool = False) -> list[Effect]:
         """Clear all tables, keeping the known querier if ``remember`` is true.
@@ -542,7 +545,7 @@ class SnoopingSwitch:
         self._learning.querier = querier
         self._queries_counted = 0
 
-    def _settle(self, now: float, response_s: float | None = None) -> list[Effect]:
+    def _update_mode(self, now: float, response_s: float | None = None) -> list[Effect]:
         """Update the forwarding mode after any change.
 
         ``response_s`` is the max response time of the query just received. It defaults to that of the
@@ -566,27 +569,29 @@ class SnoopingSwitch:
         mode = self._forwarding.settle(self._config, address, bool(self._routers.ports), now, response_s)
         return [*crowded, *mode]
 
-    def _set_up(self, port: str, up: bool) -> None:
-        self._known(port)
+    def _set_link_state(self, port: str, up: bool) -> None:
+        self._check_port(port)
         (self._down.discard if up else self._down.add)(port)
-        self._note_ports()
+        self._update_port_lists()
         if self._querier is not None:
             self._querier.set_ports(self._up)
 
-    def _note_ports(self) -> None:
+    def _update_port_lists(self) -> None:
         self._up = tuple(name for name in self._ports if name not in self._down)
         spared = self._config.no_unregistered_ports if self._config.spared_all_floods else frozenset()
         self._flooded = tuple(name for name in self._up if name not in spared) if spared else self._up
 
-    def _known(self, port: str) -> None:
+    def _check_port(self, port: str) -> None:
         if port not in self._port_names:
             raise KeyError(port)
 
     def _checked(self, config: SnoopingConfig) -> SnoopingConfig:
         named = {*config.static_router_ports, *config.fast_leave_ports, *config.no_unregistered_ports}
-        named |= {one.port for one in config.storm_control}
-        named |= {one.port for one in config.static_groups} | {one.port for one in config.refused_groups}
-        if strangers := sorted(named - self._port_names):
-            msg = f"the switch has no port {', '.join(strangers)}"
+        named |= {limit.port for limit in config.storm_control}
+        named |= {static.port for static in config.static_groups} | {
+            refused.port for refused in config.refused_groups
+        }
+        if unknown := sorted(named - self._port_names):
+            msg = f"the switch has no port {', '.join(unknown)}"
             raise ValueError(msg)
         return config

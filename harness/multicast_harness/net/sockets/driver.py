@@ -40,10 +40,10 @@ from multicast_harness.net.wire.membership import Address
 
 _FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
 _ANY = {4: "0.0.0.0", 6: "::"}  # noqa: S104  wildcard addresses for a server that has no local address set
-_LARGEST = 65536
-_READ_AT_ONCE = 64
+_MAX_DATAGRAM = 65536
+_READ_BATCH = 64
 """Datagrams read per wakeup. The limit keeps a flood from starving the timers."""
-_KNOWN_ADDRESSES = 4096
+_ADDRESS_CACHE_SIZE = 4096
 _HOPS = struct.Struct("=i")
 _PKTINFO = struct.Struct("=i4s4s")  # interface, local address, destination: ip(7)
 _PKTINFO6 = struct.Struct("=16si")  # destination, interface: RFC 3542 section 6.1
@@ -206,7 +206,7 @@ class Driver:
         self._loop = loop
         self._listener = listener
         self._clock: Clock = RealTime() if clock is None else clock
-        self._alarm = Alarm(loop, self._ring)
+        self._alarm = Alarm(loop, self._on_alarm)
         self._due_s: float | None = None
         """The time for which the alarm was last set."""
         self._targets: dict[int, tuple[Endpoint, Target]] = {}
@@ -222,17 +222,17 @@ class Driver:
     def start(self) -> None:
         """Start the program."""
         now = self._clock.now()
-        self._carry_out(self._program.start(now, self.sockets.port), now)
+        self._apply_effects(self._program.start(now, self.sockets.port), now)
 
     def interrupt(self) -> None:
         """Interrupt the program, as SIGINT would."""
         now = self._clock.now()
-        self._carry_out(self._program.interrupt(now), now)
+        self._apply_effects(self._program.interrupt(now), now)
 
     def report(self) -> None:
         """Make the program report its current statistics."""
         now = self._clock.now()
-        self._carry_out(self._program.report(now), now)
+        self._apply_effects(self._program.report(now), now)
 
     def close(self) -> None:
         """Close the sockets without notifying a running program. This may be called more than once."""
@@ -245,34 +245,36 @@ class Driver:
 
     # --- event loop callbacks -------------------------------------------------------------------------------
 
-    def _ring(self, due_s: float) -> None:
+    def _on_alarm(self, due_s: float) -> None:
         del due_s
         self._due_s = None
         if self._is_open:
             now = self._clock.now()
-            self._carry_out(self._program.tick(now), now)
+            self._apply_effects(self._program.tick(now), now)
 
     def _read(self, sock: socket.socket, *, by_group: bool) -> None:
-        for _ in range(_READ_AT_ONCE):
+        for _ in range(_READ_BATCH):
             if not self._is_open:
                 return
             try:
-                payload, ancillary, _, address = sock.recvmsg(_LARGEST, _ANCILLARY_BYTES, socket.MSG_DONTWAIT)
+                payload, ancillary, _, address = sock.recvmsg(
+                    _MAX_DATAGRAM, _ANCILLARY_BYTES, socket.MSG_DONTWAIT
+                )
             except BlockingIOError:
                 return
             except OSError as error:  # an ICMP error caused by an earlier send
                 now = self._clock.now()
-                self._carry_out(self._program.refused(error.errno or errno.EIO, now), now)
+                self._apply_effects(self._program.refused(error.errno or errno.EIO, now), now)
                 continue
             hops, to = _read_ancillary(ancillary)
             sender = self._senders.get(address[:2]) or self._new_sender(address)
             datagram = Incoming(payload=payload, sender=sender, by_group=by_group, hops=hops, to=to)
             now = self._clock.now()
-            self._carry_out(self._program.receive(datagram, now), now)
+            self._apply_effects(self._program.receive(datagram, now), now)
 
     def _new_sender(self, address: tuple[str, int]) -> Endpoint:
         """Parse and cache a sender's address, because a program receives from the same few peers."""
-        if len(self._senders) >= _KNOWN_ADDRESSES:
+        if len(self._senders) >= _ADDRESS_CACHE_SIZE:
             self._senders.clear()
         host, port = address[:2]
         sender = Endpoint(address=ip_address(host.partition("%")[0]), port=port)
@@ -281,7 +283,7 @@ class Driver:
 
     # --- effects --------------------------------------------------------------------------------------------
 
-    def _carry_out(self, effects: Iterable[Effect], now: float) -> None:
+    def _apply_effects(self, effects: Iterable[Effect], now: float) -> None:
         """Execute the effects returned by a call at time ``now``, then update the alarm."""
         for effect in effects:
             match effect:
@@ -306,17 +308,17 @@ class Driver:
             if self._connected and not effect.to.address.is_multicast:
                 self.sockets.sender.send(effect.payload)
             elif effect.source is not None:
-                control = _leaving_from(effect.source)
+                control = _source_address_cmsg(effect.source)
                 self.sockets.sender.sendmsg([effect.payload], [control], 0, self._target(effect.to))
             else:
                 self.sockets.sender.sendto(effect.payload, self._target(effect.to))
         except OSError as error:
-            self._carry_out(self._program.refused(error.errno or errno.EIO, now), now)
+            self._apply_effects(self._program.refused(error.errno or errno.EIO, now), now)
 
     def _target(self, to: Endpoint) -> Target:
         known = self._targets.get(id(to))
         if known is None:
-            if len(self._targets) >= _KNOWN_ADDRESSES:
+            if len(self._targets) >= _ADDRESS_CACHE_SIZE:
                 self._targets.clear()
             known = self._targets[id(to)] = (to, self.sockets.target(to))
         return known[1]
@@ -327,17 +329,17 @@ def _read_ancillary(ancillary: list[tuple[int, int, bytes]]) -> tuple[int | None
     hops: int | None = None
     to: Address | None = None
     for level, kind, data in ancillary:
-        what = (level, kind)
-        if what in _HOPS_LEFT:
+        option = (level, kind)
+        if option in _HOPS_LEFT:
             hops = _HOPS.unpack(data)[0]
-        elif what == (socket.IPPROTO_IP, _IP_PKTINFO):
+        elif option == (socket.IPPROTO_IP, _IP_PKTINFO):
             to = IPv4Address(_PKTINFO.unpack(data)[1])
-        elif what == (socket.IPPROTO_IPV6, _IPV6_PKTINFO):
+        elif option == (socket.IPPROTO_IPV6, _IPV6_PKTINFO):
             to = IPv6Address(_PKTINFO6.unpack(data)[0])
     return hops, None if to is None or to.is_multicast else to
 
 
-def _leaving_from(source: Address) -> tuple[int, int, bytes]:
+def _source_address_cmsg(source: Address) -> tuple[int, int, bytes]:
     """Return the control message that sets the source address, and thus the multicast interface."""
     if isinstance(source, IPv4Address):
         return socket.IPPROTO_IP, _IP_PKTINFO, _PKTINFO.pack(0, source.packed, bytes(4))

@@ -88,9 +88,9 @@ def _address(message: bytes) -> Iterator[OwnAddress]:
         )
 
 
-def _broadcast(address: Address, prefix_length: int, told: bytes | None) -> IPv4Address | None:
-    if told is not None:
-        return IPv4Address(told)
+def _broadcast(address: Address, prefix_length: int, configured: bytes | None) -> IPv4Address | None:
+    if configured is not None:
+        return IPv4Address(configured)
     if isinstance(address, IPv6Address) or prefix_length > _LONGEST_WITH_BROADCAST:
         return None
     return IPv4Network((address, prefix_length), strict=False).broadcast_address

@@ -22,12 +22,12 @@ from multicast_harness.errors import LabError
 
 Callback = Callable[[], None]
 
-_EVENTS_AT_ONCE = 512
+_MAX_EVENTS = 512
 _DESCRIPTORS_WAIT_S = 0.001
 """The longest time spent firing overdue timers before descriptors are polled again."""
-_LONGEST_POLL_S = 0.05
+_MAX_POLL_S = 0.05
 """The longest interval between checks of a condition that is being waited for."""
-_LONGEST_WAIT_S = 1e6
+_MAX_WAIT_S = 1e6
 """The longest single wait. epoll_wait(2) takes milliseconds as an int, so longer waits are repeated."""
 
 
@@ -68,16 +68,16 @@ class Loop:
         """
         self._after_next = delay_s, callback
 
-    def _happens(self) -> None:
+    def _arm_after_next(self) -> None:
         if self._after_next is not None:
             (delay_s, callback), self._after_next = self._after_next, None
             self.call_at(self.now() + delay_s, callback)
 
     def poll(self, timeout_s: float = 0.0) -> bool:
         """Serve the descriptors that become readable within the timeout. Return whether there were any."""
-        events = self._epoll.poll(min(timeout_s, _LONGEST_WAIT_S), _EVENTS_AT_ONCE)
+        events = self._epoll.poll(min(timeout_s, _MAX_WAIT_S), _MAX_EVENTS)
         if events:
-            self._happens()
+            self._arm_after_next()
         for descriptor, _ in events:
             if (callback := self._readers.get(descriptor)) is not None:
                 callback()
@@ -92,7 +92,7 @@ class Loop:
         by_s = min(began_s, end_s)
         while self._timers and self._timers[0][0] <= by_s and now - began_s < _DESCRIPTORS_WAIT_S:
             due_s, _, callback = heapq.heappop(self._timers)
-            self._happens()
+            self._arm_after_next()
             self.worst_late_s = max(self.worst_late_s, now - due_s)
             callback()
             now = self.now()
@@ -106,7 +106,7 @@ class Loop:
         lets_others_go = os.sched_getscheduler(0) == os.SCHED_RR
         while (now := self.now()) < end_s or (self._timers and self._timers[0][0] < end_s):
             next_s = min(end_s, self._timers[0][0]) if self._timers else end_s
-            self._turn(now, next_s, end_s)
+            self._run_once(now, next_s, end_s)
             if lets_others_go and next_s <= now:
                 os.sched_yield()
 
@@ -127,10 +127,10 @@ class Loop:
             if now >= end_s:
                 return False
             next_s = self._timers[0][0] if self._timers else end_s
-            self._turn(now, min(next_s, end_s, now + _LONGEST_POLL_S), end_s)
+            self._run_once(now, min(next_s, end_s, now + _MAX_POLL_S), end_s)
         return True
 
-    def _turn(self, now: float, next_s: float, end_s: float) -> None:
+    def _run_once(self, now: float, next_s: float, end_s: float) -> None:
         """Poll until ``next_s``, then fire expired timers up to ``end_s``. Record any overrun as lateness."""
         self.poll(max(0.0, next_s - now))
         self._fire_due(end_s)
@@ -163,9 +163,9 @@ class Alarm:
         """Call the callback at ``due_s`` with that time, unless it is due earlier. None has no effect."""
         if due_s is not None and (self._due_s is None or due_s < self._due_s):
             self._due_s = due_s
-            self._loop.call_at(due_s, lambda: self._ring(due_s))
+            self._loop.call_at(due_s, lambda: self._fire(due_s))
 
-    def _ring(self, due_s: float) -> None:
+    def _fire(self, due_s: float) -> None:
         if self._due_s == due_s:  # not superseded by an earlier deadline
             self._due_s = None
             self._callback(due_s)

@@ -15,14 +15,14 @@ from pathlib import Path
 
 from multicast_harness.net.wire.membership import Address
 
-_OF_THREAD = Path("/proc/thread-self/net")
+_THREAD_PROC_NET = Path("/proc/thread-self/net")
 """The /proc/net directory of the calling thread's namespace."""
 _DEVICE_V4 = re.compile(r"(\d+)\t(\S+)\s*:")
 _GROUP_V4 = re.compile(r"\t+([0-9A-Fa-f]{8})\s+\d+")
 _LINE_V6 = re.compile(r"(\d+)\s+(\S+)\s+([0-9A-Fa-f]{32})\s")
 
 
-def memberships(root: Path = _OF_THREAD) -> dict[str, tuple[Address, ...]]:
+def memberships(root: Path = _THREAD_PROC_NET) -> dict[str, tuple[Address, ...]]:
     """Return each interface's groups in the kernel's order. Files that cannot be read are skipped."""
     found: dict[str, list[Address]] = {}
     for name, parse in (("igmp", parse_igmp), ("igmp6", parse_igmp6)):

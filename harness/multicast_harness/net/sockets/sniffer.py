@@ -31,7 +31,7 @@ _MREQ = struct.Struct("=iHH8s")
 _AUX = struct.Struct("=IIIHHHH")
 _TAG_IS_VALID, _TAG_TYPE_IS_VALID = 1 << 4, 1 << 6  # linux/if_packet.h: TP_STATUS_VLAN_VALID, _TPID_VALID
 _ANCILLARY_BYTES = 256
-_READ_AT_ONCE = 256
+_READ_BATCH = 256
 """Frames read per wakeup, before timers and the other socket are served."""
 
 
@@ -71,7 +71,7 @@ class Ear:
 
         Raises OSError if the interface is gone. An interface that only went down may come up again.
         """
-        for _ in range(_READ_AT_ONCE):
+        for _ in range(_READ_BATCH):
             try:
                 data, ancillary, _, address = sock.recvmsg(LARGEST_FRAME, _ANCILLARY_BYTES)
             except BlockingIOError:

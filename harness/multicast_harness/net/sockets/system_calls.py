@@ -125,7 +125,7 @@ def _number(result: int) -> int:
     return result
 
 
-def _check(result: int, what: str | None = None) -> None:
+def _check(result: int, path: str | None = None) -> None:
     if result:
         number = ctypes.get_errno()
-        raise OSError(number, os.strerror(number), what)
+        raise OSError(number, os.strerror(number), path)

@@ -127,10 +127,11 @@ def _mld(message: Message) -> str:
 
 
 def _records(records: tuple[GroupRecord, ...]) -> str:
-    told = "".join(
-        f" [gaddr {one.group} {_TYPES[one.type]}{_sources(one.sources) or ' { }'}]" for one in records
+    formatted = "".join(
+        f" [gaddr {record.group} {_TYPES[record.type]}{_sources(record.sources) or ' { }'}]"
+        for record in records
     )
-    return f"{len(records)} group record(s){told}"
+    return f"{len(records)} group record(s){formatted}"
 
 
 def _sources(sources: tuple[Address, ...]) -> str:

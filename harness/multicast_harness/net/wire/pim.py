@@ -25,7 +25,7 @@ DEFAULT_HOLD_TIME_S = 105.0
 _HEADER = struct.Struct("!BBH")
 _OPTION = struct.Struct("!HH")
 _VERSION, _TYPE_HELLO, _OPTION_HOLD_TIME = 2, 0, 1
-_FOR_EVER = 0xFFFF
+_INFINITE_HOLD_TIME = 0xFFFF
 _TTL, _TOS_INTERNETWORK_CONTROL = 1, 0xC0
 _TYPE_IPV4 = ethernet.ETHERTYPE_IPV4.to_bytes(2, "big")
 _PROTOCOL_AT_V4, _PROTOCOL_AT_V6 = 23, 20
@@ -49,10 +49,10 @@ def hello_frame(hello: Hello, *, source_mac: bytes) -> bytes:
 
     The hold time is rounded up to whole seconds. Raises ValueError if it is out of range.
     """
-    hold_time = _FOR_EVER if hello.hold_time_s == math.inf else math.ceil(hello.hold_time_s)
-    if not 0 <= hold_time < _FOR_EVER and hello.hold_time_s != math.inf:
+    hold_time = _INFINITE_HOLD_TIME if hello.hold_time_s == math.inf else math.ceil(hello.hold_time_s)
+    if not 0 <= hold_time < _INFINITE_HOLD_TIME and hello.hold_time_s != math.inf:
         msg = (
-            f"the hold time of a PIM hello must be from 0 to {_FOR_EVER - 1} s or infinite, got "
+            f"the hold time of a PIM hello must be from 0 to {_INFINITE_HOLD_TIME - 1} s or infinite, got "
             f"{hello.hold_time_s} s"
         )
         raise ValueError(msg)
@@ -122,7 +122,7 @@ def _hold_time_s(data: bytes) -> float:
             if length != 2:
                 raise Malformed("the hold time option of a PIM hello must be 2 bytes long")
             seconds = int.from_bytes(value, "big")
-            found = math.inf if seconds == _FOR_EVER else float(seconds)
+            found = math.inf if seconds == _INFINITE_HOLD_TIME else float(seconds)
         at += _OPTION.size + length
     return found
 

@@ -15,7 +15,7 @@ from multicast_harness.net.wire.membership import Address
 _TTL_AT, _CHECKSUM_AT, _DESTINATION_AT = HEADER.size + 8, HEADER.size + 10, HEADER.size + 16
 _HOPS_AT, _DESTINATION6_AT = HEADER.size + 7, HEADER.size + 24
 _SHORTEST = {ETHERTYPE_IPV4: HEADER.size + 20, ETHERTYPE_IPV6: HEADER.size + 40}
-_ONE_OF_THE_TTL = 0x0100
+_TTL_CHECKSUM_STEP = 0x0100
 """The checksum adjustment for one TTL step. The TTL is the high octet of its 16-bit header word."""
 
 
@@ -42,7 +42,7 @@ def passed_on(frame: bytes, mac: bytes) -> bytes:
     changed[MAC_LENGTH : 2 * MAC_LENGTH] = mac
     changed[hops_at] -= 1
     if kind == ETHERTYPE_IPV4:
-        total = int.from_bytes(frame[_CHECKSUM_AT : _CHECKSUM_AT + 2], "big") + _ONE_OF_THE_TTL
+        total = int.from_bytes(frame[_CHECKSUM_AT : _CHECKSUM_AT + 2], "big") + _TTL_CHECKSUM_STEP
         changed[_CHECKSUM_AT : _CHECKSUM_AT + 2] = ((total + (total >> 16)) & 0xFFFF).to_bytes(2, "big")
     return bytes(changed)
 

@@ -30,7 +30,7 @@ DEFAULT_GROUPS: dict[int, Address] = {
     6: IPv6Address("ff3e::4321:1234"),
 }
 """The default ssmping group for each IP version."""
-_OWN_PART = {4: (0xFF, 234), 6: (0xFFFFFFFF, 0x43211234)}
+_GROUP_SUFFIX = {4: (0xFF, 234), 6: (0xFFFFFFFF, 0x43211234)}
 """The mask and value of the fixed bits of a group. Servers send only to groups that match."""
 _U16 = struct.Struct("!H")
 _U32 = struct.Struct("!I")
@@ -98,7 +98,7 @@ class Echo:
 
 def group_of(group: Address) -> Address:
     """Return ``group`` with the suffix that servers require: .234 for IPv4 and 4321:1234 for IPv6."""
-    mask, own = _OWN_PART[group.version]
+    mask, own = _GROUP_SUFFIX[group.version]
     return type(group)((int(group) & ~mask) | own)
 
 

@@ -215,15 +215,15 @@ def _pack_token(token: Token) -> bytes:
 def _pack_commit_token(token: CommitToken) -> bytes:
     place = (token.rotation, *token.ring, 0, token.visited, len(token.nodes))
     nodes = struct.pack(f"<I{_RING}III{len(token.nodes)}I", *place, *token.nodes)
-    return nodes + b"".join(_pack_state(one) for one in token.states)
+    return nodes + b"".join(_pack_state(state) for state in token.states)
 
 
 def _head(kind: MessageType, sender: int) -> bytes:
     return struct.pack(f"<{_HEADER}", MAGIC, VERSION, kind, 0, sender, 0)
 
 
-def _pack_state(one: OldState) -> bytes:
-    numbers = (*one.ring, one.all_received_up_to, one.delivered_up_to, int(one.complete))
+def _pack_state(state: OldState) -> bytes:
+    numbers = (*state.ring, state.all_received_up_to, state.delivered_up_to, int(state.complete))
     return struct.pack(f"<{_RING}III", *numbers)
 
 
@@ -278,7 +278,7 @@ def _token(reader: _Reader, sender: int) -> Token:
         sent=sent,
         backlog=backlog,
         recovering=bool(recovering),
-        retransmit=[(RingId(one[0], one[1]), one[2]) for one in wanted],
+        retransmit=[(RingId(entry[0], entry[1]), entry[2]) for entry in wanted],
     )
 
 

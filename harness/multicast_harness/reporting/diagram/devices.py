@@ -65,9 +65,9 @@ def devices_of(plan: Plan, most_nodes: int = MOST_NODES) -> Network:
     switches = _switches(plan)
     hosts = tuple(_hosts(plan))
     network = Network(
-        devices=(*switches, *hosts), cables=(*_trunks(plan, owners), *_cables_of_hosts(plan, owners))
+        devices=(*switches, *hosts), cables=(*_trunks(plan, owners), *_host_links(plan, owners))
     )
-    return network if len(hosts) <= most_nodes else _gathered(network)
+    return network if len(hosts) <= most_nodes else _merge_similar(network)
 
 
 def _owner(switch: PlanSwitch) -> str:
@@ -80,26 +80,28 @@ def _switches(plan: Plan) -> Iterator[Device]:
     for switch in plan.switches:
         if not switch.is_bond:
             chassis.setdefault(switch.chassis, []).append(switch)
-    overlays = {one.name: one for one in plan.vxlans}
+    overlays = {vxlan.name: vxlan for vxlan in plan.vxlans}
     for name, vlans in chassis.items():
         overlay = overlays.get(name)
-        what = f"VXLAN {overlay.vni}, {overlay.group}" if overlay else vlans[0].profile
+        detail = f"VXLAN {overlay.vni}, {overlay.group}" if overlay else vlans[0].profile
         names = tuple(vlan.name for vlan in vlans)
         yield Device(
             name=name,
             kind=BoxKind.SWITCH,
-            lines=(name, what, *_querier_of(vlans)),
+            lines=(name, detail, *_querier_of(vlans)),
             names=(*names, bonds[name]) if name in bonds else names,
         )
 
 
 def _querier_of(vlans: list[PlanSwitch]) -> Iterator[str]:
     """Yield a label if the switch is initially a querier, in all of its VLANs or in some."""
-    asking = [one for one in vlans if any(behaviour.querier for behaviour in one.behaviour.values())]
-    if asking and len(asking) == len(vlans):
+    queriers = [
+        switch for switch in vlans if any(behaviour.querier for behaviour in switch.behaviour.values())
+    ]
+    if queriers and len(queriers) == len(vlans):
         yield "querier"
-    elif asking:
-        yield f"querier in {_vlans([one.vlan for one in asking])}"
+    elif queriers:
+        yield f"querier in {_vlans([switch.vlan for switch in queriers])}"
 
 
 def _vlans(numbers: Iterable[int | None]) -> str:
@@ -117,12 +119,12 @@ def _hosts(plan: Plan) -> Iterator[Device]:
     for host in plan.hosts:
         interfaces.setdefault(host.node or host.name, []).append(host)
     for name, hosts in interfaces.items():
-        asks = any(one.on for host in hosts for one in host.querier.values())
+        is_querier = any(querier.on for host in hosts for querier in host.querier.values())
         bonds = tuple(plan.switch(host.switch).name for host in hosts if plan.switch(host.switch).is_bond)
         yield Device(
             name=name,
             kind=BoxKind.ROUTER if hosts[0].kind is PeerKind.ROUTER else BoxKind.NODE,
-            lines=(name, str(hosts[0].address), *(("querier",) if asks else ())),
+            lines=(name, str(hosts[0].address), *(("querier",) if is_querier else ())),
             names=(*(host.name for host in hosts), *bonds),
         )
 
@@ -136,8 +138,8 @@ def _trunks(plan: Plan, owners: dict[str, str]) -> Iterator[Cable]:
             cables.setdefault((a, b), []).append(link)
     for (a, b), links in cables.items():
         pairs = [(plan.switch(link.a[0]).vlan, plan.switch(link.b[0]).vlan) for link in links]
-        if all(one == other for one, other in pairs):
-            carried = _vlans(one for one, _ in pairs)
+        if all(near == other for near, other in pairs):
+            carried = _vlans(near for near, _ in pairs)
         else:
             carried = f"connects {links[0].a[0]} and {links[0].b[0]}"
         yield Cable(
@@ -159,7 +161,7 @@ def _state(links: list[PlanLink]) -> str:
     return "blocked" if any(link.blocked for link in links) else "down"
 
 
-def _cables_of_hosts(plan: Plan, owners: dict[str, str]) -> Iterator[Cable]:
+def _host_links(plan: Plan, owners: dict[str, str]) -> Iterator[Cable]:
     with_several = {host.node for host in plan.hosts if host.node}
     for host in plan.hosts:
         if plan.switch(host.switch).is_bond:
@@ -175,7 +177,7 @@ def _cables_of_hosts(plan: Plan, owners: dict[str, str]) -> Iterator[Cable]:
         )
 
 
-def _gathered(network: Network) -> Network:
+def _merge_similar(network: Network) -> Network:
     """Merge nodes that are attached to the same switches into one device, and merge their links."""
     cables: dict[str, list[Cable]] = {}
     switches = {device.name for device in network.devices if device.kind is BoxKind.SWITCH}
@@ -221,7 +223,7 @@ def _gathered(network: Network) -> Network:
                 b=b,
                 ports=(f"{len(own)} links", ""),
                 notes=(),
-                ends=tuple(e for one in own for e in one.ends),
+                ends=tuple(e for link in own for e in link.ends),
                 up=own[0].up,
             )
             for (a, b, _), own in merged.items()

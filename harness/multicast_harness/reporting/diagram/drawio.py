@@ -14,7 +14,7 @@ from multicast_harness.reporting.diagram.model import Box, BoxKind, Line, Pictur
 from multicast_harness.reporting.diagram.xml_text import xml_text
 
 _BOX = "strokeColor=#8fa0b3;fontColor=#1c2530;fontSize=11;"
-_LOOKS = {
+_STYLES = {
     BoxKind.SWITCH: "fillColor=#dce9f8;",
     BoxKind.ROUTER: "rounded=1;fillColor=#fbe6cd;",
     BoxKind.NODE: "rounded=1;fillColor=#f2f4f6;",
@@ -54,13 +54,13 @@ def drawio(picture: Picture) -> str:
     return ET.tostring(file, encoding="unicode") + "\n"
 
 
-def _cell(root: ET.Element, name: str, text: str, style: str, what: dict[str, str]) -> ET.Element:
-    about = {"id": name, "value": xml_text(text), "style": style, "parent": "1", **what}
+def _cell(root: ET.Element, name: str, text: str, style: str, attributes: dict[str, str]) -> ET.Element:
+    about = {"id": name, "value": xml_text(text), "style": style, "parent": "1", **attributes}
     return ET.SubElement(root, "mxCell", about)
 
 
 def _add_box(root: ET.Element, box: Box, name: str) -> None:
-    cell = _cell(root, name, "\n".join(box.lines), _LOOKS[box.kind] + _BOX, {"vertex": "1"})
+    cell = _cell(root, name, "\n".join(box.lines), _STYLES[box.kind] + _BOX, {"vertex": "1"})
     place = {"x": box.x, "y": box.y, "width": box.width, "height": box.height}
     ET.SubElement(
         cell, "mxGeometry", {key: f"{value:.1f}" for key, value in place.items()} | {"as": "geometry"}

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 
 from multicast_harness.reporting.diagram.model import Box, BoxKind, Line, Picture
 
-_MOST_SIDE_BY_SIDE = 20
+_MAX_SIDE_BY_SIDE = 20
 """With more boxes the tree is laid out left to right, because Graphviz puts a switch's nodes in one rank."""
-_LOOKS = {
+_STYLES = {
     BoxKind.SWITCH: 'style=filled, fillcolor="#dce9f8"',
     BoxKind.ROUTER: 'style="rounded,filled", fillcolor="#fbe6cd"',
     BoxKind.NODE: 'style="rounded,filled", fillcolor="#f2f4f6"',
@@ -26,12 +26,12 @@ def dot(picture: Picture) -> str:
 
 def _lines(picture: Picture) -> Iterator[str]:
     yield "graph network {"
-    grows = "LR" if len(picture.boxes) > _MOST_SIDE_BY_SIDE else "TB"
+    grows = "LR" if len(picture.boxes) > _MAX_SIDE_BY_SIDE else "TB"
     yield f"  graph [label={_label(picture.title)}, labelloc=t, rankdir={grows}, fontname=sans]"
     yield '  node [shape=box, color="#8fa0b3", fontname=sans, fontsize=11]'
     yield '  edge [color="#7b8896", fontname=sans, fontsize=9]'
     for box in picture.boxes:
-        yield f"  {_quoted(box.name)} [label={_box_label(box)}, {_LOOKS[box.kind]}]"
+        yield f"  {_quoted(box.name)} [label={_box_label(box)}, {_STYLES[box.kind]}]"
     for line in picture.lines:
         look = "" if line.up else ", style=dashed"
         yield f"  {_quoted(line.a)} -- {_quoted(line.b)} [label={_label(line.label)}{look}]"
@@ -56,5 +56,7 @@ def _quoted(text: str) -> str:
 
 def _label(text: str) -> str:
     """Escape text so that Graphviz displays it literally. Unprintable characters become spaces."""
-    visible = "".join(one if one == "\n" or one.isprintable() else " " for one in text)
+    visible = "".join(
+        character if character == "\n" or character.isprintable() else " " for character in text
+    )
     return _quoted(visible.replace("&", "&amp;")).replace("\n", "\\n")

@@ -21,9 +21,9 @@ from multicast_harness.reporting.diagram.shapes import Arrival, Entry, Point, Sh
 from multicast_harness.reporting.diagram.sizes import LINE_HEIGHT, cut, text_width
 
 _MARGIN = 16.0
-_BETWEEN = 28.0
+_SPACING = 28.0
 """The spacing between items in a row, and between disconnected parts of the network."""
-_MOST_IN_ONE_ROW = 10
+_MAX_NODES_IN_ROW = 10
 """If the network has more nodes than this, they are arranged in columns."""
 _WIDTH = 1400.0
 """Disconnected parts of a network are placed side by side up to this width."""
@@ -40,12 +40,12 @@ def lay_out(plan: Plan, most_nodes: int = MOST_NODES) -> Picture:
     x, y, lowest, widest = _MARGIN, _MARGIN, 0.0, 0.0
     for part in parts:
         if x > _MARGIN and x + part.width > _WIDTH:
-            x, y, lowest = _MARGIN, y + lowest + 2 * _BETWEEN, 0.0
+            x, y, lowest = _MARGIN, y + lowest + 2 * _SPACING, 0.0
         boxes += (replace(box, x=box.x + x, y=box.y + y) for box in part.boxes)
         lines += (_moved(line, x, y) for line in part.lines)
         x += part.width
         widest = max(widest, x)
-        x += 2 * _BETWEEN
+        x += 2 * _SPACING
         lowest = max(lowest, part.height)
     return Picture(
         title=plan.title,
@@ -67,12 +67,12 @@ def _moved(line: Line, x: float, y: float) -> Line:
 def _tallest(network: Network) -> int:
     """Return the maximum number of nodes per column that makes the diagram about as wide as a screen."""
     nodes = sum(device.kind is not BoxKind.SWITCH for device in network.devices)
-    return 1 if nodes <= _MOST_IN_ONE_ROW else ceil(sqrt(1.7 * nodes))
+    return 1 if nodes <= _MAX_NODES_IN_ROW else ceil(sqrt(1.7 * nodes))
 
 
 def _tallest_beside(item: Item, row: Sequence[Item], tallest: int) -> int:
     """Return the column limit for an item. It is lower next to switches, as the next row starts below it."""
-    if all(one.is_group or not one.devices for one in row):
+    if all(other.is_group or not other.devices for other in row):
         return tallest
     return min(tallest, ceil(sqrt(len(item.devices) / 6)))
 
@@ -82,14 +82,14 @@ class _Part:
 
     def __init__(self, rows: Rows, tallest: int) -> None:
         self._rows = rows.rows
-        self._ways = rows.ways
+        self._routes = rows.ways
         self._row = {item.name: number for number, row in enumerate(rows.rows) for item in row}
         self._order = {item.name: place for row in rows.rows for place, item in enumerate(row)}
         self._beside = self._side_by_side()
         self._shapes = self._shaped(tallest)
         above: dict[str, list[str]] = {}
         below: dict[str, list[str]] = {}
-        for way in self._ways:
+        for way in self._routes:
             for upper, lower in pairwise(way.items):
                 if self._row[upper] != self._row[lower]:
                     above.setdefault(lower, []).append(upper)
@@ -111,7 +111,7 @@ class _Part:
             solid = [item.name for item in row if item.devices]
             neighbours |= set(pairwise(solid))
         found: dict[tuple[str, str], list[int]] = {}
-        for number, way in enumerate(self._ways):
+        for number, way in enumerate(self._routes):
             pair = (way.items[0], way.items[-1])
             for left_to_right in (pair, pair[::-1]):
                 if left_to_right in neighbours:
@@ -123,23 +123,23 @@ class _Part:
         straight = {number for numbers in self._beside.values() for number in numbers}
         arrivals: dict[str, list[tuple[float, Arrival]]] = {}
         passing: dict[str, list[Arrival]] = {}
-        for number, way in enumerate(self._ways):
+        for number, way in enumerate(self._routes):
             if number in straight:
                 continue
             first, last = way.items[0], way.items[-1]
-            one = Arrival(way=number, is_lower=True, label=way.label)
+            arrival = Arrival(way=number, is_lower=True, label=way.label)
             if self._row[first] == self._row[last]:
                 sign = 1 if self._order[first] < self._order[last] else -1
-                arrivals.setdefault(way.lower, []).append((-sign * 1e6, one))
+                arrivals.setdefault(way.lower, []).append((-sign * 1e6, arrival))
                 arrivals.setdefault(way.upper, []).append(
-                    (sign * 1e6, replace(one, is_lower=False, label=""))
+                    (sign * 1e6, replace(arrival, is_lower=False, label=""))
                 )
             else:
-                arrivals.setdefault(way.lower, []).append((self._order[way.items[-2]], one))
+                arrivals.setdefault(way.lower, []).append((self._order[way.items[-2]], arrival))
             for name in way.items[1:-1]:
-                passing.setdefault(name, []).append(one)
+                passing.setdefault(name, []).append(arrival)
         sorted_ = {
-            name: [one for _, one in sorted(found, key=lambda pair: pair[0])]
+            name: [entry for _, entry in sorted(found, key=lambda pair: pair[0])]
             for name, found in arrivals.items()
         }
         return {
@@ -160,7 +160,7 @@ class _Part:
         return replace(shape, head=max(shape.head, lines * LINE_HEIGHT))
 
     def _labels(self, pair: tuple[str, str]) -> list[str]:
-        return [self._ways[number].cable.label(pair[0]) for number in self._beside.get(pair, ())]
+        return [self._routes[number].cable.label(pair[0]) for number in self._beside.get(pair, ())]
 
     def _rungs(self, pair: tuple[str, str]) -> list[float]:
         """Return the vertical offset of each link between two neighbours, with space for its label."""
@@ -171,12 +171,12 @@ class _Part:
 
     def _apart(self, left: str, right: str) -> float:
         room = max((text_width(label) + 16 for label in self._labels((left, right))), default=0)
-        return self._shapes[left].right + self._shapes[right].left + max(_BETWEEN, room)
+        return self._shapes[left].right + self._shapes[right].left + max(_SPACING, room)
 
     def _channel(self, number: int) -> Channel:
         """Lay out the lines above a row."""
         ends: dict[str | int, list[float]] = {}
-        for index, way in enumerate(self._ways):
+        for index, way in enumerate(self._routes):
             for upper, lower in pairwise(way.items):
                 if self._row[lower] != number or (index, True) not in self._shapes[lower].entries:
                     continue
@@ -238,7 +238,7 @@ class _Part:
             for pair, numbers in self._beside.items()
             for number, height, label in zip(numbers, self._rungs(pair), self._labels(pair), strict=True)
         }
-        for number, way in enumerate(self._ways):
+        for number, way in enumerate(self._routes):
             label = straight[number][2] if number in straight else way.label
             if number in straight:
                 points, label_at = self._across(way, *straight[number])

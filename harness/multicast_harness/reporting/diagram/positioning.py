@@ -31,7 +31,7 @@ def spread(
         for name in row:
             near = first.get(name) or second.get(name) or (name,)
             weight = 1 if first.get(name) else _YIELDING
-            wanted.append((sum(places[one] for one in near) / len(near), weight))
+            wanted.append((sum(places[neighbour] for neighbour in near) / len(near), weight))
         places.update(zip(row, _apart(wanted, distances[number]), strict=True))
 
     for _ in range(_SWEEPS):

@@ -17,9 +17,9 @@ from multicast_harness.reporting.diagram.model import BoxKind
 if TYPE_CHECKING:
     import networkx
 
-_MOST_SIDE_BY_SIDE = 8
+_MAX_SIDE_BY_SIDE = 8
 """A chain of up to this many switches forms one row. A longer chain is rooted at its middle."""
-_MOST_TO_MEASURE = 300
+_MAX_FOR_CENTRE = 300
 """With more switches, the centre is not computed and the switch with the most links goes on top."""
 
 
@@ -72,10 +72,10 @@ def rows_of(network: Network) -> Iterator[Rows]:
     for cable in network.cables:
         parts[part_of[cable.a]][1].append(cable)
     for devices, cables in parts.values():
-        yield _Arranging(devices, cables, graph).rows()
+        yield _RowArranger(devices, cables, graph).rows()
 
 
-class _Arranging:
+class _RowArranger:
     """Arranges one connected part of the network in rows."""
 
     def __init__(self, devices: list[Device], cables: list[Cable], graph: networkx.Graph[str]) -> None:
@@ -84,18 +84,18 @@ class _Arranging:
         self._row: dict[str, int] = {}
         self._above: dict[str, list[str]] = {}
         """For each item, the items in the row above that it is linked to."""
-        joining = [one for one in devices if _joins(one, graph)]
-        hanging = [one for one in devices if not _joins(one, graph)]
-        hosts = {one.name: one for one in hanging}
+        joining = [device for device in devices if _joins(device, graph)]
+        hanging = [device for device in devices if not _joins(device, graph)]
+        hosts = {device.name: device for device in hanging}
         self._level(joining, graph, {name for host in hosts for name in graph[host] if len(graph[host]) == 1})
-        self._item_of = {one.name: one.name for one in joining}
+        self._item_of = {device.name: device.name for device in joining}
         self._group(hanging)
 
     def _level(self, joining: list[Device], graph: networkx.Graph[str], with_nodes: set[str]) -> None:
         import networkx  # noqa: PLC0415  slow to import
 
-        core = graph.subgraph(one.name for one in joining)
-        order = {one.name: place for place, one in enumerate(joining)}
+        core = graph.subgraph(device.name for device in joining)
+        order = {device.name: place for place, device in enumerate(joining)}
         done: set[str] = set()
         for device in joining:
             if device.name in done:
@@ -106,11 +106,11 @@ class _Arranging:
             self._row |= dict.fromkeys(top, 0)
             for row, names in enumerate(networkx.bfs_layers(part, top)):
                 self._row |= dict.fromkeys(sorted(names, key=order.__getitem__), row)
-        self._items |= {one.name: Item(name=one.name, devices=(one,)) for one in joining}
+        self._items |= {device.name: Item(name=device.name, devices=(device,)) for device in joining}
 
     def _group(self, hanging: list[Device]) -> None:
         """Group the hosts that are attached to the same switches into one item."""
-        places: dict[str, list[str]] = {one.name: [] for one in hanging}
+        places: dict[str, list[str]] = {device.name: [] for device in hanging}
         for cable in self._cables:
             for own, other in ((cable.a, cable.b), (cable.b, cable.a)):
                 if own in places:
@@ -120,14 +120,14 @@ class _Arranging:
             groups.setdefault(tuple(sorted(places[device.name])), []).append(device)
         for parents, members in groups.items():
             name = f"{' '.join(parents)} /"  # cannot clash with a device name
-            members.sort(key=lambda one: one.kind is BoxKind.NODE)  # routers first
+            members.sort(key=lambda member: member.kind is BoxKind.NODE)  # routers first
             self._items[name] = Item(name=name, devices=tuple(members), is_group=True)
             self._row[name] = 1 + max(self._row[parent] for parent in parents)
             self._item_of |= {member.name: name for member in members}
 
     def rows(self) -> Rows:
         """Return the rows with their items in order."""
-        ways = tuple(self._way(cable) for cable in self._cables)
+        ways = tuple(self._route(cable) for cable in self._cables)
         peers: dict[str, list[str]] = {}
         for way in ways:
             for upper, lower in pairwise(way.items):
@@ -143,14 +143,14 @@ class _Arranging:
         rows[0].sort(key=lambda item: order[item.name])
         for upper_row, row in pairwise(rows):
             place = {item.name: float(number) for number, item in enumerate(upper_row)}
-            middle = {item.name: _mean(place[one] for one in self._above[item.name]) for item in row}
+            middle = {item.name: _mean(place[parent] for parent in self._above[item.name]) for item in row}
             toward = {
-                item.name: _mean(middle[one] for one in peers.get(item.name, (item.name,))) for item in row
+                item.name: _mean(middle[peer] for peer in peers.get(item.name, (item.name,))) for item in row
             }
             row.sort(key=lambda item: (middle[item.name], toward[item.name], not item.is_group))
         return Rows(rows=tuple(map(tuple, rows)), ways=ways)
 
-    def _way(self, cable: Cable) -> Way:
+    def _route(self, cable: Cable) -> Way:
         """Return the downward route of a link, adding a gap to each row that it passes through."""
         upper, lower = sorted((cable.a, cable.b), key=lambda name: self._row[self._item_of[name]])
         first, last = self._item_of[upper], self._item_of[lower]
@@ -182,12 +182,12 @@ def _top(part: networkx.Graph[str], order: dict[str, int], with_nodes: set[str])
     is_chain = (
         len(ends) == 2 and part.number_of_edges() == len(names) - 1 and max(dict(part.degree).values()) < 3
     )
-    if is_chain and (len(names) == 2 or (len(names) <= _MOST_SIDE_BY_SIDE and set(names) <= with_nodes)):
+    if is_chain and (len(names) == 2 or (len(names) <= _MAX_SIDE_BY_SIDE and set(names) <= with_nodes)):
         return list(networkx.dfs_preorder_nodes(part, ends[0]))
-    centre = set(networkx.center(part)) if len(names) <= _MOST_TO_MEASURE else set(names)
+    centre = set(networkx.center(part)) if len(names) <= _MAX_FOR_CENTRE else set(names)
     most = max(part.degree[name] for name in centre)
     top = [name for name in names if name in centre and part.degree[name] == most]
-    if len(top) == len(names) or len(names) > _MOST_TO_MEASURE:
+    if len(top) == len(names) or len(names) > _MAX_FOR_CENTRE:
         return top[:1]
     joined = part.subgraph(top)
-    return list(dict.fromkeys(name for one in top for name in networkx.dfs_preorder_nodes(joined, one)))
+    return list(dict.fromkeys(name for root in top for name in networkx.dfs_preorder_nodes(joined, root)))

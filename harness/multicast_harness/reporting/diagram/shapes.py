@@ -16,7 +16,7 @@ from multicast_harness.reporting.diagram.rows import Item
 from multicast_harness.reporting.diagram.sizes import LINE_HEIGHT, Size, box_size, text_width
 
 Point = tuple[float, float]
-_BETWEEN = 14.0
+_SPACING = 14.0
 """The spacing between the nodes of a group."""
 _BESIDE_TEXT = 5.0
 _CORNER = 8.0
@@ -100,12 +100,12 @@ def _side_by_side(
     size = box_size(devices)
     rooms = [_half(arrivals.get(device.name, ())) for device in devices]
     spans = [
-        sum(one.room for one in own[:-1]) + 2 * _CORNER
+        sum(arrival.room for arrival in own[:-1]) + 2 * _CORNER
         for own in (arrivals.get(device.name, ()) for device in devices)
     ]
     size = Size(width=max(size.width, *spans, 0), height=max(size.height, least))
     half = max(size.width / 2, *rooms)
-    pitch = 2 * half + _BETWEEN
+    pitch = 2 * half + _SPACING
     start = -pitch * (len(devices) - 1) / 2
     places = []
     entries = {}
@@ -114,12 +114,14 @@ def _side_by_side(
         centre = start + number * pitch
         places.append(Place(device=device, x=centre - size.width / 2, y=0, size=size))
         own = arrivals.get(device.name, ())
-        left = centre - sum(one.room for one in own[:-1]) / 2
-        for one, before in zip(own, accumulate((one.room for one in own), initial=0.0), strict=False):
-            lines = one.label.count("\n") + 1 if one.label else 0
+        left = centre - sum(arrival.room for arrival in own[:-1]) / 2
+        for arrival, before in zip(
+            own, accumulate((arrival.room for arrival in own), initial=0.0), strict=False
+        ):
+            lines = arrival.label.count("\n") + 1 if arrival.label else 0
             head = max(head, lines * LINE_HEIGHT)
             x = left + before
-            entries[one.key] = Entry(
+            entries[arrival.key] = Entry(
                 points=((x, 0),), label_at=(x + _BESIDE_TEXT, -5 - LINE_HEIGHT * (lines - 1))
             )
     edge = -start + half
@@ -128,7 +130,7 @@ def _side_by_side(
 
 def _half(arrivals: Sequence[Arrival]) -> float:
     """Return how far links and labels extend from a box's centre when the links are spread around it."""
-    return sum(one.room for one in arrivals[:-1]) / 2 + arrivals[-1].room if arrivals else 0
+    return sum(arrival.room for arrival in arrivals[:-1]) / 2 + arrivals[-1].room if arrivals else 0
 
 
 def _columns(devices: Sequence[Device], arrivals: Mapping[str, Sequence[Arrival]], tallest: int) -> Shape:
@@ -138,24 +140,27 @@ def _columns(devices: Sequence[Device], arrivals: Mapping[str, Sequence[Arrival]
     columns = ceil(len(devices) / rows)
     size = box_size(devices)
     most = max(len(arrivals.get(device.name, ())) for device in devices)
-    lines = max((one.label.count("\n") + 1 for own in arrivals.values() for one in own), default=1)
+    lines = max((arrival.label.count("\n") + 1 for own in arrivals.values() for arrival in own), default=1)
     size = Size(width=size.width, height=max(size.height, ceil(most / 2) * (LINE_HEIGHT * lines + 4)))
     stubs = [
-        max((one.room for device in devices for one in arrivals.get(device.name, ())[side::2]), default=0)
+        max(
+            (arrival.room for device in devices for arrival in arrivals.get(device.name, ())[side::2]),
+            default=0,
+        )
         + 8 * max(0, ceil((most - side) / 2) - 1)
         for side in (0, 1)
     ]
-    pitch = stubs[0] + size.width + stubs[1] + _BETWEEN
-    width = pitch * columns - _BETWEEN
+    pitch = stubs[0] + size.width + stubs[1] + _SPACING
+    width = pitch * columns - _SPACING
     places = []
     entries = {}
     for number, device in enumerate(devices):
         column, row = divmod(number, rows)
         x = -width / 2 + column * pitch + stubs[0]
-        y = row * (size.height + _BETWEEN)
+        y = row * (size.height + _SPACING)
         places.append(Place(device=device, x=x, y=y, size=size))
         own = arrivals.get(device.name, ())
-        for slot, one in enumerate(own):
+        for slot, arrival in enumerate(own):
             lane, on_right = divmod(slot, 2)
             stub_y = y + size.height * (lane + 1) / (len(own[on_right::2]) + 1)
             if on_right:
@@ -165,7 +170,7 @@ def _columns(devices: Sequence[Device], arrivals: Mapping[str, Sequence[Arrival]
             else:
                 edge = x
                 down = x - stubs[0] + 8 * lane
-                text = x - one.room + _BESIDE_TEXT
-            entries[one.key] = Entry(points=((down, stub_y), (edge, stub_y)), label_at=(text, stub_y - 3))
-    height = rows * (size.height + _BETWEEN) - _BETWEEN
+                text = x - arrival.room + _BESIDE_TEXT
+            entries[arrival.key] = Entry(points=((down, stub_y), (edge, stub_y)), label_at=(text, stub_y - 3))
+    height = rows * (size.height + _SPACING) - _SPACING
     return Shape(left=width / 2, right=width / 2, height=height, places=tuple(places), entries=entries)

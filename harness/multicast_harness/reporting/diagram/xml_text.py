@@ -5,7 +5,7 @@ from __future__ import annotations
 
 def xml_text(text: str) -> str:
     """Replace characters that XML 1.0 does not allow (section 2.2) with U+FFFD. The text is not escaped."""
-    return "".join(one if _is_character(ord(one)) else "\ufffd" for one in text)
+    return "".join(character if _is_character(ord(character)) else "\ufffd" for character in text)
 
 
 def _is_character(code: int) -> bool:

@@ -26,7 +26,7 @@ from multicast_harness.reporting.html.templating import fill
 from multicast_harness.reporting.text import grid
 from multicast_harness.reporting.text._assumptions import counted, from_data
 
-_GRAVEST_FIRST = (
+_STATES_BY_SEVERITY = (
     "error",
     "failed",
     "missing",
@@ -37,7 +37,7 @@ _GRAVEST_FIRST = (
     "passed",
 )
 _PASSED = "passed"
-_STATE_OF_PASS = {
+_STATE_BY_EXIT_CODE = {
     ExitCode.PASSED: _PASSED,
     ExitCode.UNVERIFIED: "unverified",
     ExitCode.FAILED: "failed",
@@ -85,7 +85,7 @@ class Row:
     @property
     def gravest(self) -> Result:
         """The most severe result in the row."""
-        return min((one for one in self.results if one is not None), key=_gravity)
+        return min((result for result in self.results if result is not None), key=_severity_rank)
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
@@ -109,7 +109,7 @@ def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
             notes=notes,
             assumptions=outcome.assumptions,
         )
-    wrong = [one for one in outcome.verdicts if one.status is not Status.PASSED]
+    wrong = [verdict for verdict in outcome.verdicts if verdict.status is not Status.PASSED]
     return Result(
         name=name,
         title=plan.title,
@@ -126,7 +126,9 @@ def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
 
 def result_from(data: Mapping[str, Any]) -> Result:
     """Restore a result from the output of ``dataclasses.asdict``, possibly from another process."""
-    findings = tuple(Finding(**{**one, "evidence": tuple(one["evidence"])}) for one in data["findings"])
+    findings = tuple(
+        Finding(**{**finding, "evidence": tuple(finding["evidence"])}) for finding in data["findings"]
+    )
     assumptions = from_data(data.get("assumptions", ()))
     return Result(**{**data, "findings": findings, "notes": tuple(data["notes"]), "assumptions": assumptions})
 
@@ -139,15 +141,19 @@ def masked(result: Result, mask: Mask) -> Result:
 
 def grid_of(results: Sequence[Result], *, title: str) -> str:
     """Return the page of these results as HTML."""
-    backends = tuple(dict.fromkeys(one.backend for one in results))
-    rows = sorted(_rows(results, backends), key=lambda row: _gravity(row.gravest))
+    backends = tuple(dict.fromkeys(result.backend for result in results))
+    rows = sorted(_rows(results, backends), key=lambda row: _severity_rank(row.gravest))
     rows = [replace(row, number=number) for number, row in enumerate(rows)]
     wrong = [row for row in rows if row.gravest.state != _PASSED]
     details = [
-        [asdict(replace(one, assumptions=())) for one in row.results if one and one.state != _PASSED]
+        [
+            asdict(replace(result, assumptions=()))
+            for result in row.results
+            if result and result.state != _PASSED
+        ]
         for row in wrong
     ]
-    counts = {state: sum(one.state == state for one in results) for state in _GRAVEST_FIRST}
+    counts = {state: sum(result.state == state for result in results) for state in _STATES_BY_SEVERITY}
     return fill(
         "grid.html",
         title=title,
@@ -165,17 +171,17 @@ def grid_of(results: Sequence[Result], *, title: str) -> str:
 def _rows(results: Iterable[Result], backends: Sequence[str]) -> Iterator[Row]:
     """Yield a row per variant, and an extra row for each repeated run of a variant on the same backend."""
     found: dict[tuple[str, str, int], dict[str, Result]] = {}
-    for one in results:
+    for result in results:
         number = 0
-        while one.backend in found.setdefault((one.name, one.title, number), {}):
+        while result.backend in found.setdefault((result.name, result.title, number), {}):
             number += 1
-        found[one.name, one.title, number][one.backend] = one
+        found[result.name, result.title, number][result.backend] = result
     for held in found.values():
         yield Row(results=tuple(held.get(backend) for backend in backends), number=0)
 
 
-def _gravity(one: Result) -> int:
-    return _GRAVEST_FIRST.index(one.state)
+def _severity_rank(result: Result) -> int:
+    return _STATES_BY_SEVERITY.index(result.state)
 
 
 def _state(outcome: Outcome, *, skipped: bool) -> str:
@@ -187,14 +193,14 @@ def _state(outcome: Outcome, *, skipped: bool) -> str:
         return "interrupted"
     if outcome.status is not Status.PASSED:
         return str(outcome.status.value)
-    return _STATE_OF_PASS.get(outcome.exit_code, "error")
+    return _STATE_BY_EXIT_CODE.get(outcome.exit_code, "error")
 
 
 def _reason(outcome: Outcome, wrong: Sequence[Verdict]) -> str:
     if outcome.error is not None:
         return str(outcome.error).strip().partition("\n")[0]
     if wrong:
-        first = next((one for one in wrong if one.status is Status.FAILED), wrong[0])
+        first = next((verdict for verdict in wrong if verdict.status is Status.FAILED), wrong[0])
         return first.cause or first.machine or f"expected {first.expected}, got {first.got}"
     if outcome.exit_code is ExitCode.UNVERIFIED:
         return f"the run passed but depends on {counted(outcome.assumptions)}"

@@ -29,10 +29,10 @@ from multicast_harness.scenario.profiles.loader import is_file
 Held = TypeVar("Held")
 Address = IPv4Address | IPv6Address
 
-_KEPT = tuple(
+_UNMASKED = tuple(
     map(IPv4Network, ("0.0.0.0/8", "127.0.0.0/8", "224.0.0.0/24", "255.0.0.0/8"))
 )  # this network, loopback (RFC 6890), local control (RFC 5771), netmasks
-_KEPT6 = tuple(map(IPv6Network, ("::/127", "ff02::/112", "ff02::1:ff00:0/128", "ff05::/112")))
+_UNMASKED6 = tuple(map(IPv6Network, ("::/127", "ff02::/112", "ff02::1:ff00:0/128", "ff05::/112")))
 """The unspecified address, loopback, and well-known protocol groups (RFC 4291 section 2.7.1)."""
 _HOSTS = IPv4Network("198.18.0.0/15")
 """The range reserved for network benchmarks (RFC 2544)."""
@@ -45,7 +45,7 @@ _HOSTS6 = int(IPv6Address("2001:db8::"))
 _GROUPS6 = int(IPv6Address("ff0e::db8:0:0"))
 _MACS = 0x02_00_00_00_00_00
 """The start of the locally administered MAC addresses, which belong to no vendor (IEEE 802)."""
-_PROTOCOLS_MACS = re.compile(
+_WELL_KNOWN_MACS = re.compile(
     r"(?i)01:00:5e:00:00:|33:33:00:00:00:|01:80:c2:|ff:ff:ff:ff:ff:ff|00:00:00:00:00:00"
 )
 
@@ -205,7 +205,7 @@ class Mask:
 
     def _mac(self, text: str) -> str:
         known = bytes.fromhex(re.sub(r"[:.-]", "", text)).hex(":")
-        if _PROTOCOLS_MACS.match(known):
+        if _WELL_KNOWN_MACS.match(known):
             return text
         if known not in self._addresses:
             self._counts["mac"] += 1
@@ -217,13 +217,13 @@ class Mask:
             address = ip_address(text)
         except ValueError:  # It may be a mistyped address.
             return self._hidden(text)
-        if any(address in network for network in (_KEPT if address.version == 4 else _KEPT6)):
+        if any(address in network for network in (_UNMASKED if address.version == 4 else _UNMASKED6)):
             return text
         known = str(address)
         if known not in self._addresses:
             kind = "group" if address.is_multicast else "address"
             self._counts[kind] += 1
-            self._addresses[known] = str(_documented(address, self._counts[kind]))
+            self._addresses[known] = str(_reserved_address(address, self._counts[kind]))
         return self._addresses[known]
 
 
@@ -240,7 +240,7 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
     yield "variant", plan.variant
     for host in plan.hosts:
         yield host.kind.value, host.node or host.name
-        yield from _of_host(host)
+        yield from _host_names(host)
     for switch in plan.switches:
         if not switch.is_bond:  # The name of a bond is derived from the name of its owner.
             yield "switch", switch.chassis
@@ -248,27 +248,27 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
             yield "platform", switch.profile
             yield "platform", switch.title
         yield from (("port", port.name) for port in switch.ports if not is_generic_interface(port.name))
-    yield from (("VXLAN", one.name) for one in plan.vxlans)
-    yield from (("traffic", one.name) for one in plan.streams)
-    yield from (("traffic", one.name) for one in plan.tools)
-    yield from (("cluster", one.cluster_name) for one in plan.tools if isinstance(one, PlanCorosync))
-    yield from (("step", one.name) for one in plan.actions if one.name)
-    for text in (plan.quirk, *(one.where.why for one in plan.expectations)):
+    yield from (("VXLAN", vxlan.name) for vxlan in plan.vxlans)
+    yield from (("traffic", stream.name) for stream in plan.streams)
+    yield from (("traffic", tool.name) for tool in plan.tools)
+    yield from (("cluster", tool.cluster_name) for tool in plan.tools if isinstance(tool, PlanCorosync))
+    yield from (("step", action.name) for action in plan.actions if action.name)
+    for text in (plan.quirk, *(expectation.where.why for expectation in plan.expectations)):
         yield "text", text
         yield "text", " ".join(line.strip() for line in text.splitlines())
-    yield from (("expectation", one.where.text) for one in plan.expectations)
+    yield from (("expectation", expectation.where.text) for expectation in plan.expectations)
 
 
-def _of_host(host: PlanHost) -> Iterator[tuple[str, str]]:
+def _host_names(host: PlanHost) -> Iterator[tuple[str, str]]:
     if host.node:
         yield host.kind.value, host.name
     if not is_generic_interface(host.interface):
         yield "interface", host.interface
     for command in host.firewall:
-        yield from _of_firewall(f"{command}\n{command.text}")
+        yield from _firewall_names(f"{command}\n{command.text}")
 
 
-def _of_firewall(rules: str) -> Iterator[tuple[str, str]]:
+def _firewall_names(rules: str) -> Iterator[tuple[str, str]]:
     """Yield the comments and the names of chains, tables, sets and interfaces in firewall rules."""
     texts = (("text", "".join(groups).strip()) for groups in _FIREWALL_TEXT.findall(rules))
     names = (("name", name) for name in _FIREWALL_NAME.findall(rules))
@@ -279,7 +279,7 @@ def _of_firewall(rules: str) -> Iterator[tuple[str, str]]:
             yield role, text
 
 
-def _documented(address: Address, number: int) -> Address:
+def _reserved_address(address: Address, number: int) -> Address:
     """Return the reserved address with this number, of the same family and type as ``address``."""
     if address.version == 4:
         network = _GROUPS if address.is_multicast else _HOSTS

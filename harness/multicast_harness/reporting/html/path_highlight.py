@@ -62,4 +62,6 @@ def _between(picture: Picture, start: int, end: int, leaves: tuple[str, str]) ->
     """Return the link between two boxes. Among parallel links, prefer the one on the egress port."""
     names = {picture.boxes[start].name, picture.boxes[end].name}
     found = [number for number, line in enumerate(picture.lines) if {line.a, line.b} == names]
-    return next((one for one in found if leaves in picture.lines[one].ends), found[0] if found else None)
+    return next(
+        (index for index in found if leaves in picture.lines[index].ends), found[0] if found else None
+    )

@@ -34,14 +34,17 @@ def moments_of(story: Story, picture: Picture) -> dict[str, object]:
         ],
         "lines": [_line(line, switches) for line in picture.lines],
         "known": [
-            (one.switch, one.fact.value, one.port, one.what, one.from_s, one.until_s) for one in story.known
+            (state.switch, state.fact.value, state.port, state.what, state.from_s, state.until_s)
+            for state in story.known
         ],
         "streams": [
             {"name": name, "group": group, **_cells(pairs, patterns, order)}
             for (name, group), pairs in by_stream(story).items()
         ],
-        "patterns": [[(one.from_s, one.until_s, one.reception.value) for one in spans] for spans in patterns],
-        "events": [(event.at_s, titles.get(event.lane, ""), _words(event)) for event in story.events],
+        "patterns": [
+            [(span.from_s, span.until_s, span.reception.value) for span in spans] for spans in patterns
+        ],
+        "events": [(event.at_s, titles.get(event.lane, ""), _event_text(event)) for event in story.events],
         "stops": sorted({event.at_s for event in story.events if event.kind is not EventKind.REPORT}),
         "wrong": None
         if wrong is None
@@ -84,7 +87,7 @@ def _cells(
     return {"senders": list(senders), "receivers": list(receivers), "cells": cells}
 
 
-def _words(event: Event) -> str:
+def _event_text(event: Event) -> str:
     if event.count == 1 or event.last_s is None:
         return event.text
     return f"{event.text} ({event.count} times, last at {moment(event.last_s)})"

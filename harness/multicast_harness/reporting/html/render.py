@@ -18,18 +18,18 @@ from multicast_harness.reporting.timeline.model import EventKind, Story
 
 def page_of(story: Story, picture: Picture, *, before: tuple[Story, Picture] | None = None) -> str:
     """Return the page of a run as HTML. ``before`` is the faulty run to show next to its fix."""
-    told_runs = ((story, picture),) if before is None else (before, (story, picture))
+    shown_runs = ((story, picture),) if before is None else (before, (story, picture))
     return fill(
         "run.html",
         title=story.title,
         styles=("run.css",),
         scripts=("run.js",),
         drawn_styles=(STYLE,),
-        data=[moments_of(*one) for one in told_runs],
+        data=[moments_of(*run) for run in shown_runs],
         story=story,
-        runs=[_run(*one) for one in told_runs],
-        duration_s=max(one.duration_s for one, _ in told_runs),
-        wrong=any(one.wrong for one, _ in told_runs),
+        runs=[_run(*run) for run in shown_runs],
+        duration_s=max(shown.duration_s for shown, _ in shown_runs),
+        wrong=any(shown.wrong for shown, _ in shown_runs),
     )
 
 

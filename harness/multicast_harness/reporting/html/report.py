@@ -40,14 +40,14 @@ class Run:
 
 def of_outcomes(outcomes: Iterable[Outcome]) -> str:
     """Return the HTML report for runs that have just finished."""
-    return report([Run(result=result_of(one), folder=one.folder) for one in outcomes])
+    return report([Run(result=result_of(outcome), folder=outcome.folder) for outcome in outcomes])
 
 
 def report(runs: Sequence[Run], mask: Mask | None = None) -> str:
     """Return the HTML report for these runs. If given, ``mask`` must have learned their plans."""
-    told = _with_pages(runs, mask)
-    if told is not None:
-        (story, picture), before = told
+    pages = _detailed_runs(runs, mask)
+    if pages is not None:
+        (story, picture), before = pages
         return page_of(story, picture, before=before)
     results = [run.result if mask is None else masked(run.result, mask) for run in runs]
     return grid_of(results, title=_title(results))
@@ -59,21 +59,21 @@ def customer_report(runs: Sequence[Run], advise: Advise, mask: Mask | None = Non
     ``advise`` is called to find the fix. Return None for any other set of runs.
     """
     found = [run.finished or _read(run.folder) for run in runs]
-    there = [one for one in found if one is not None and one.records]
-    pair = _before_and_after(there)
-    if pair is None and len(there) != 1:
+    loaded = [finished for finished in found if finished is not None and finished.records]
+    pair = _before_and_after(loaded)
+    if pair is None and len(loaded) != 1:
         return None
-    broken = pair[0] if pair is not None else there[0]
+    broken = pair[0] if pair is not None else loaded[0]
     advised = advise(broken.outcome) if broken.outcome.status is not None else None
     advice = None
     assumptions = broken.outcome.assumptions
     if advised is not None:
-        advice, healed = advised
-        assumptions += predict(healed).outcome.assumptions
+        advice, fixed = advised
+        assumptions += predict(fixed).outcome.assumptions
         if mask is not None:
-            mask.learn(healed)
+            mask.learn(fixed)
             advice = mask.data(advice)
-    story, picture = _told(broken, (), mask)
+    story, picture = _timeline_and_diagram(broken, (), mask)
     assumptions = for_customer(assumptions)
     return customer_page(
         replace(story, assumptions=assumptions if mask is None else anonymized(assumptions)), picture, advice
@@ -85,21 +85,21 @@ Advise = Callable[[Outcome], tuple[Advice, Plan] | None]
 """Returns advice for a run, and the plan of the fixed network."""
 
 
-def _with_pages(runs: Sequence[Run], mask: Mask | None) -> tuple[Told, Told | None] | None:
+def _detailed_runs(runs: Sequence[Run], mask: Mask | None) -> tuple[Told, Told | None] | None:
     """Return the timeline and diagram of one run, or of a fix and its fault. Return None for a grid."""
     if len(runs) not in {1, 2}:
         return None
     found = [run.finished or _read(run.folder) for run in runs]
-    there = [one for one in found if one is not None and one.records]
-    if len(there) < len(runs):
+    loaded = [finished for finished in found if finished is not None and finished.records]
+    if len(loaded) < len(runs):
         return None
-    notes = {id(one): run.result.notes for one, run in zip(there, runs, strict=True)}
-    if len(there) == 1:
-        return _told(there[0], runs[0].result.notes, mask), None
-    pair = _before_and_after(there)
+    notes = {id(finished): run.result.notes for finished, run in zip(loaded, runs, strict=True)}
+    if len(loaded) == 1:
+        return _timeline_and_diagram(loaded[0], runs[0].result.notes, mask), None
+    pair = _before_and_after(loaded)
     if pair is None:
         return None
-    before, after = (_told(one, notes[id(one)], mask) for one in pair)
+    before, after = (_timeline_and_diagram(finished, notes[id(finished)], mask) for finished in pair)
     return after, before
 
 
@@ -110,7 +110,7 @@ def _read(folder: Path | None) -> Finished | None:
         return None
 
 
-def _told(run: Finished, notes: tuple[str, ...], mask: Mask | None) -> Told:
+def _timeline_and_diagram(run: Finished, notes: tuple[str, ...], mask: Mask | None) -> Told:
     outcome = run.outcome
     error = str(outcome.error) if outcome.error else "the run was interrupted" if outcome.interrupted else ""
     story = tell(outcome.plan, run.records, outcome.verdicts, remarks=notes, error=error)

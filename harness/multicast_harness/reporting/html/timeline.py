@@ -15,9 +15,9 @@ from multicast_harness.analysis.verdicts.model import Reception
 from multicast_harness.reporting.diagram.model import Picture
 from multicast_harness.reporting.timeline.model import Event, Fact, Heard, Known, Lane, LaneKind, Pair, Story
 
-_MOST_NODES = 24
+_MAX_NODE_TRACKS = 24
 """Above this number of nodes, nodes with similar tracks share one track."""
-_ALIKE = 100
+_COMPARISON_STEPS = 100
 """Tracks are compared at a resolution of the run's duration divided by this number."""
 _NAMES = {Reception.ALL: "all", Reception.SOME: "some", Reception.NOTHING: "nothing"}
 
@@ -62,16 +62,16 @@ class Timeline:
 
     def of(self, node: str) -> Track | None:
         """Return the track that shows a node, which may be shared with other nodes."""
-        return next((one for one in self.tracks if node == one.lane or node in one.others), None)
+        return next((track for track in self.tracks if node == track.lane or node in track.others), None)
 
 
 def timeline_of(story: Story, picture: Picture) -> Timeline:
     """Lay out the timeline of a run. ``picture`` determines which devices are VLANs of one switch."""
-    drawn = _Drawn(story, picture)
+    drawn = _TrackBuilder(story, picture)
     tracks = [drawn.track(lane) for lane in story.lanes]
     if any(not event.lane for event in story.events):
         tracks.insert(0, drawn.track(Lane(name="", title="whole network", kind=LaneKind.SWITCH)))
-    return Timeline(tracks=tuple(_folded(tracks)), ticks=tuple(_ticks(story.duration_s)))
+    return Timeline(tracks=tuple(_merge_similar(tracks)), ticks=tuple(_ticks(story.duration_s)))
 
 
 def by_stream(story: Story) -> dict[tuple[str, str], list[Pair]]:
@@ -82,7 +82,7 @@ def by_stream(story: Story) -> dict[tuple[str, str], list[Pair]]:
     return found
 
 
-class _Drawn:
+class _TrackBuilder:
     def __init__(self, story: Story, picture: Picture) -> None:
         self._duration_s = story.duration_s or 1.0
         self._groups = {pair.group for pair in story.pairs}
@@ -93,9 +93,9 @@ class _Drawn:
         self._known: dict[str, list[Known]] = defaultdict(list)
         for known in story.known:
             self._known[lane_of.get(known.switch, known.switch)].append(known)
-        self._heard: dict[str, dict[tuple[Heard, ...], None]] = defaultdict(dict)
+        self._receptions: dict[str, dict[tuple[Heard, ...], None]] = defaultdict(dict)
         for pair in story.pairs:
-            self._heard[pair.receiver][pair.spans] = None
+            self._receptions[pair.receiver][pair.spans] = None
 
     def track(self, lane: Lane) -> Track:
         return Track(
@@ -114,8 +114,8 @@ class _Drawn:
                 if known.fact is fact
                 and (fact is Fact.QUERIER or not self._groups or known.what in self._groups)
             )
-            yield from (self._band(name, *span) for span in _united(spans))
-        for from_s, until_s, reception in _altogether(tuple(self._heard.get(lane, ()))):
+            yield from (self._band(name, *span) for span in _merge_intervals(spans))
+        for from_s, until_s, reception in _combined_reception(tuple(self._receptions.get(lane, ()))):
             yield self._band(_NAMES[reception], from_s, until_s)
 
     def _band(self, name: str, from_s: float, until_s: float) -> Band:
@@ -131,7 +131,7 @@ class _Drawn:
         return round(100 * min(max(at_s / self._duration_s, 0), 1), 2)
 
 
-def _united(spans: Iterable[tuple[float, float]]) -> list[tuple[float, float]]:
+def _merge_intervals(spans: Iterable[tuple[float, float]]) -> list[tuple[float, float]]:
     """Merge overlapping time intervals."""
     found: list[tuple[float, float]] = []
     for from_s, until_s in sorted(spans):
@@ -142,17 +142,17 @@ def _united(spans: Iterable[tuple[float, float]]) -> list[tuple[float, float]]:
     return found
 
 
-def _altogether(patterns: tuple[tuple[Heard, ...], ...]) -> Iterator[tuple[float, float, Reception]]:
+def _combined_reception(patterns: tuple[tuple[Heard, ...], ...]) -> Iterator[tuple[float, float, Reception]]:
     """Yield a receiver's combined reception over time, given one pattern per sender."""
     moments = sorted({at_s for spans in patterns for span in spans for at_s in (span.from_s, span.until_s)})
     last: tuple[float, float, Reception] | None = None
     for from_s, until_s in pairwise(moments):
-        heard = {
+        receptions = {
             span.reception for spans in patterns for span in spans if span.from_s <= from_s < span.until_s
         } - {Reception.NOT_JUDGED}
-        if not heard:
+        if not receptions:
             continue
-        reception = heard.pop() if len(heard) == 1 else Reception.SOME
+        reception = receptions.pop() if len(receptions) == 1 else Reception.SOME
         if last is not None and last[1:] == (from_s, reception):
             last = (last[0], until_s, reception)
             continue
@@ -163,14 +163,14 @@ def _altogether(patterns: tuple[tuple[Heard, ...], ...]) -> Iterator[tuple[float
         yield last
 
 
-def _folded(tracks: list[Track]) -> Iterator[Track]:
+def _merge_similar(tracks: list[Track]) -> Iterator[Track]:
     """Yield the tracks, merging similar node tracks if there are many nodes."""
-    if sum(track.kind == LaneKind.NODE.value for track in tracks) <= _MOST_NODES:
+    if sum(track.kind == LaneKind.NODE.value for track in tracks) <= _MAX_NODE_TRACKS:
         yield from tracks
         return
     alike: dict[object, list[Track]] = defaultdict(list)
     for track in tracks:
-        alike[_look(track) if track.kind == LaneKind.NODE.value else track.lane].append(track)
+        alike[_signature(track) if track.kind == LaneKind.NODE.value else track.lane].append(track)
     for first, *others in alike.values():
         yield Track(
             lane=first.lane,
@@ -182,9 +182,12 @@ def _folded(tracks: list[Track]) -> Iterator[Track]:
         )
 
 
-def _look(track: Track) -> object:
+def _signature(track: Track) -> object:
     things: tuple[Band | Mark, ...] = (*track.bands, *track.marks)
-    return tuple((one.name, round(one.x * _ALIKE / 100), round(one.width * _ALIKE / 100)) for one in things)
+    return tuple(
+        (item.name, round(item.x * _COMPARISON_STEPS / 100), round(item.width * _COMPARISON_STEPS / 100))
+        for item in things
+    )
 
 
 def _ticks(duration_s: float) -> Iterator[tuple[float, str]]:
@@ -193,9 +196,9 @@ def _ticks(duration_s: float) -> Iterator[tuple[float, str]]:
         return
     step = next(
         (
-            one
-            for one in (0.1, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600)
-            if duration_s / one <= 8
+            candidate
+            for candidate in (0.1, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600)
+            if duration_s / candidate <= 8
         ),
         duration_s / 8,
     )

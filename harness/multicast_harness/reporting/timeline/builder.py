@@ -58,7 +58,12 @@ def tell_history(
     log = DevicesLog(Scene(history), lanes)
     pairs = pairs_of(history)
     turns = turns_of(pairs)
-    happened = [*_steps(history, lanes), *log.events(), *_clusters(history, lanes), *_machine(history, lanes)]
+    happened = [
+        *_steps(history, lanes),
+        *log.events(),
+        *_clusters(history, lanes),
+        *_host_impairments(history, lanes),
+    ]
     happened += (event_of(turn, lanes) for turn in turns)
     events, left_out = most_telling(in_a_row(happened), MOST_EVENTS)
     known = tuple(log.known(history.known_until_s))
@@ -101,9 +106,13 @@ def _incomplete(history: History) -> str:
 
 def _first_wrong(history: History, verdicts: Sequence[Verdict], loss: Loss | None) -> Explanation | None:
     """Explain the first datagram that violates an expectation, or else a datagram from the first loss."""
-    failed = [one.explanation for one in verdicts if one.status is not Status.PASSED and one.explanation]
+    failed = [
+        verdict.explanation
+        for verdict in verdicts
+        if verdict.status is not Status.PASSED and verdict.explanation
+    ]
     if failed:
-        return min(failed, key=lambda one: one.at_s)
+        return min(failed, key=lambda explanation: explanation.at_s)
     if loss is None:
         return None
     pair, span = loss.pair, loss.span
@@ -129,17 +138,17 @@ def _steps(history: History, lanes: dict[str, str]) -> Iterator[Event]:
 def _clusters(history: History, lanes: dict[str, str]) -> Iterator[Event]:
     for record in history.clusters.records:
         lane = lanes.get(record.host, record.host)
-        yield Event(at_s=record.at_s, lane=lane, kind=EventKind.CLUSTER, text=_ring(record))
+        yield Event(at_s=record.at_s, lane=lane, kind=EventKind.CLUSTER, text=_ring_text(record))
 
 
-def _ring(record: ClusterFormed | ClusterLost) -> str:
+def _ring_text(record: ClusterFormed | ClusterLost) -> str:
     if isinstance(record, ClusterLost):
         return f"lost its ring: {_RING_LOSS_REASONS.get(record.why, record.why)}"
-    others = tuple(one for one in record.members if one != record.host)
+    others = tuple(member for member in record.members if member != record.host)
     return f"formed a ring with {names(others)}" if others else "formed a single-node ring"
 
 
-def _machine(history: History, lanes: dict[str, str]) -> Iterator[Event]:
+def _host_impairments(history: History, lanes: dict[str, str]) -> Iterator[Event]:
     for record in history.impairments:
         yield Event(
             at_s=record.at_s, lane=lanes.get(record.host, ""), kind=EventKind.MACHINE, text=_impaired(record)

@@ -8,7 +8,7 @@ from dataclasses import replace
 from multicast_harness.reporting.timeline.model import Event, EventKind
 
 _REPEATED = frozenset({EventKind.QUERY, EventKind.REPORT})
-_TELLS_LEAST_FIRST = (
+_LEAST_INFORMATIVE_FIRST = (
     EventKind.REPORT,
     EventKind.QUERY,
     EventKind.LEAVE,
@@ -17,7 +17,7 @@ _TELLS_LEAST_FIRST = (
     EventKind.ROUTER_PORT,
     EventKind.FORGOTTEN,
 )
-_LONGER = 3
+_MAX_GAP_FACTOR = 3
 """A series of repeated events ends at a gap of more than this many times its average interval."""
 
 
@@ -29,7 +29,7 @@ def in_a_row(events: Iterable[Event]) -> list[Event]:
     """
     found: list[Event] = []
     rows: dict[str, dict[tuple[EventKind, str, str], int]] = {}
-    for event in sorted(events, key=lambda one: one.at_s):
+    for event in sorted(events, key=lambda event: event.at_s):
         own = rows.setdefault(event.lane, {})
         if event.kind not in _REPEATED:
             own.clear()
@@ -37,7 +37,7 @@ def in_a_row(events: Iterable[Event]) -> list[Event]:
             continue
         key = (event.kind, event.text, event.port)
         index = own.get(key)
-        if index is not None and _goes_on(found[index], event.at_s):
+        if index is not None and _continues_series(found[index], event.at_s):
             found[index] = replace(found[index], count=found[index].count + 1, last_s=event.at_s)
         else:
             own[key] = len(found)
@@ -45,11 +45,11 @@ def in_a_row(events: Iterable[Event]) -> list[Event]:
     return found
 
 
-def _goes_on(row: Event, at_s: float) -> bool:
+def _continues_series(row: Event, at_s: float) -> bool:
     if row.last_s is None:
         return True
     usual_s = (row.last_s - row.at_s) / (row.count - 1)
-    return at_s - row.last_s <= _LONGER * usual_s
+    return at_s - row.last_s <= _MAX_GAP_FACTOR * usual_s
 
 
 def most_telling(events: list[Event], most: int) -> tuple[tuple[Event, ...], int]:
@@ -57,7 +57,7 @@ def most_telling(events: list[Event], most: int) -> tuple[tuple[Event, ...], int
     surplus = len(events) - most
     if surplus <= 0:
         return tuple(events), 0
-    ranks = {kind: rank for rank, kind in enumerate(_TELLS_LEAST_FIRST)}
+    ranks = {kind: rank for rank, kind in enumerate(_LEAST_INFORMATIVE_FIRST)}
     by_rank = sorted(
         range(len(events)), key=lambda index: (ranks.get(events[index].kind, len(ranks)), -events[index].at_s)
     )

@@ -34,63 +34,66 @@ class DevicesLog:
         """Yield the messages and state changes of each device, one device after another."""
         for device, log in self._logs.items():
             vlan = self._vlan(device)
-            for one in log:
-                event = self._event(device, one)
+            for entry in log:
+                event = self._event(device, entry)
                 yield replace(event, text=f"{vlan}{event.text}") if vlan else event
 
     def known(self, until_s: float) -> Iterator[Known]:
         """Yield the state intervals of each device. Entries that are still present last until ``until_s``."""
         for device, log in self._logs.items():
             since: dict[tuple[Fact, str, str, str], float] = {}
-            for one in log:
-                if isinstance(one, Igmp):
+            for entry in log:
+                if isinstance(entry, Igmp):
                     continue
-                if isinstance(one, Mode):
-                    key, present = (Fact.FLOODS, "", "", one.protocol), _floods(one)
+                if isinstance(entry, Mode):
+                    key, present = (Fact.FLOODS, "", "", entry.protocol), _floods(entry)
                 else:
-                    fact, _, _ = _TABLES[one.table]
-                    key, present = (fact, one.port, one.group or one.address, one.protocol), one.present
+                    fact, _, _ = _TABLES[entry.table]
+                    key, present = (
+                        (fact, entry.port, entry.group or entry.address, entry.protocol),
+                        entry.present,
+                    )
                 if present:
-                    since.setdefault(key, one.at_s)
+                    since.setdefault(key, entry.at_s)
                 elif key in since:
-                    yield _known(device, key, since.pop(key), one.at_s)
+                    yield _known(device, key, since.pop(key), entry.at_s)
             for key, from_s in since.items():
                 yield _known(device, key, from_s, until_s)
 
-    def _event(self, device: str, one: Logged) -> Event:
+    def _event(self, device: str, entry: Logged) -> Event:
         lane = self._lanes.get(device, device)
-        if isinstance(one, Igmp):
+        if isinstance(entry, Igmp):
             return Event(
-                at_s=one.at_s,
+                at_s=entry.at_s,
                 lane=lane,
-                kind=_message_kind(one),
-                text=self._message(device, one),
-                port=one.port,
+                kind=_message_kind(entry),
+                text=self._message(device, entry),
+                port=entry.port,
             )
-        if isinstance(one, Mode):
-            return Event(at_s=one.at_s, lane=lane, kind=EventKind.FLOODS, text=what_changed(one))
-        _, came, went = _TABLES[one.table]
-        line = replace(one, port=self._towards(device, one.port)) if one.port else one
+        if isinstance(entry, Mode):
+            return Event(at_s=entry.at_s, lane=lane, kind=EventKind.FLOODS, text=what_changed(entry))
+        _, came, went = _TABLES[entry.table]
+        line = replace(entry, port=self._towards(device, entry.port)) if entry.port else entry
         return Event(
-            at_s=one.at_s,
+            at_s=entry.at_s,
             lane=lane,
-            kind=came if one.present else went,
+            kind=came if entry.present else went,
             text=what_changed(line),
-            port=one.port,
+            port=entry.port,
         )
 
-    def _message(self, device: str, one: Igmp) -> str:
-        who = device if one.sent else self._named(one.source)
-        group = one.group or "several groups"
-        match one.what:
+    def _message(self, device: str, entry: Igmp) -> str:
+        sender = device if entry.sent else self._named(entry.source)
+        group = entry.group or "several groups"
+        match entry.what:
             case "query":
-                return f"query from {who}"
+                return f"query from {sender}"
             case "group query":
-                return f"group-specific query for {group} from {who}"
+                return f"group-specific query for {group} from {sender}"
             case "leave":
-                return f"{who} leaves {group}"
+                return f"{sender} leaves {group}"
             case _:
-                return f"{who} reports {group}"
+                return f"{sender} reports {group}"
 
     def _named(self, address: str) -> str:
         return self._scene.device_with(address) or address
@@ -104,10 +107,10 @@ class DevicesLog:
         return "" if switch is None or switch.vlan is None else f"VLAN {switch.vlan}: "
 
 
-def _message_kind(one: Igmp) -> EventKind:
-    if "query" in one.what:
+def _message_kind(entry: Igmp) -> EventKind:
+    if "query" in entry.what:
         return EventKind.QUERY
-    return EventKind.LEAVE if one.what == "leave" else EventKind.REPORT
+    return EventKind.LEAVE if entry.what == "leave" else EventKind.REPORT
 
 
 def _floods(mode: Mode) -> bool:
@@ -115,5 +118,5 @@ def _floods(mode: Mode) -> bool:
 
 
 def _known(device: str, key: tuple[Fact, str, str, str], from_s: float, until_s: float) -> Known:
-    fact, port, what, _ = key
-    return Known(switch=device, fact=fact, from_s=from_s, until_s=until_s, port=port, what=what)
+    fact, port, subject, _ = key
+    return Known(switch=device, fact=fact, from_s=from_s, until_s=until_s, port=port, what=subject)

@@ -16,7 +16,8 @@ def lanes_of(plan: Plan) -> tuple[Lane, ...]:
         if not switch.is_bond:
             vlans.setdefault(switch.chassis, []).extend(() if switch.vlan is None else (switch.vlan,))
     found = [
-        Lane(name=name, title=f"{name}{_in_words(own)}", kind=LaneKind.SWITCH) for name, own in vlans.items()
+        Lane(name=name, title=f"{name}{_vlan_suffix(own)}", kind=LaneKind.SWITCH)
+        for name, own in vlans.items()
     ]
     hosts = (host for host in plan.hosts if host.node in {"", host.name})
     return (*found, *(Lane(name=host.name, title=host.name, kind=_KINDS[host.kind]) for host in hosts))
@@ -29,7 +30,7 @@ def lane_names(plan: Plan) -> dict[str, str]:
     return {**found, **{host.name: host.node or host.name for host in plan.hosts}}
 
 
-def _in_words(vlans: list[int]) -> str:
+def _vlan_suffix(vlans: list[int]) -> str:
     if not vlans:
         return ""
     return f" (VLAN{'s' if len(vlans) > 1 else ''} {', '.join(map(str, vlans))})"

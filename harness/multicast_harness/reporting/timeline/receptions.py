@@ -16,13 +16,13 @@ from multicast_harness.plan.workloads.probe_replies import answers_of, by_unicas
 from multicast_harness.reporting.timeline.model import Heard, Pair
 
 _LOST = re.compile(rb"\0+")
-_ACCIDENT = 3
+_MAX_GLITCH = 3
 """A run of up to this many lost or received datagrams is a glitch. A longer run is a change of state."""
-_CHAIN = 3
+_MIN_GLITCHES = 3
 """This many nearby glitches form an interval of partial reception."""
 _NEAR = 50
 """Glitches are nearby if fewer than this many datagrams lie between them."""
-_MOST_SPANS = 24
+_MAX_SPANS = 24
 """A pair with more intervals than this is summarised more coarsely."""
 
 _Run = tuple[int, int, Reception]
@@ -31,13 +31,15 @@ _Run = tuple[int, int, Reception]
 
 def pairs_of(history: History) -> tuple[Pair, ...]:
     """Return the reception of every sender-member pair, ordered by stream, sender and host."""
-    return (*_of_streams(history), *_of_tools(history))
+    return (*_stream_pairs(history), *_tool_pairs(history))
 
 
 def stream_of(plan: Plan, pair: Pair) -> PlanStream:
     """Return the stream that a pair belongs to."""
     streams = (*plan.streams, *answers_of(plan))
-    return next(one for one in streams if _names(plan, one, pair.receiver) == (pair.stream, pair.group))
+    return next(
+        stream for stream in streams if _names(plan, stream, pair.receiver) == (pair.stream, pair.group)
+    )
 
 
 def _names(plan: Plan, stream: PlanStream, receiver: str) -> tuple[str, str]:
@@ -47,38 +49,44 @@ def _names(plan: Plan, stream: PlanStream, receiver: str) -> tuple[str, str]:
     return f"{stream.name} (unicast)", str(plan.host(receiver).unicast_for(stream.group))
 
 
-def _of_tools(history: History) -> Iterator[Pair]:
+def _tool_pairs(history: History) -> Iterator[Pair]:
     """Yield the reception of the replies that probe tools requested."""
     plan = history.plan
     known_s = min(plan.duration_s, history.known_until_s)
     for stream in answers_of(plan):
-        tool = next(one for one in plan.tools if stream.number in {one.number, by_unicast(one.number)})
+        tool = next(
+            candidate
+            for candidate in plan.tools
+            if stream.number in {candidate.number, by_unicast(candidate.number)}
+        )
         settled = first_due(stream, known_s - tool.period_s - tool.uneven_s)
         for sender in stream.senders:
             flow = history.flow(stream.number, sender)
             for receiver in stream.receivers:
-                asked = _asked(history, tool.number, stream, receiver, sender)
+                requests = _requests(history, tool.number, stream, receiver, sender)
                 row = flow.heard.get(receiver, bytes(flow.count))
-                parts = [(row, first - 1, min(end - 1, settled)) for first, end in asked if first <= settled]
+                parts = [
+                    (row, first - 1, min(end - 1, settled)) for first, end in requests if first <= settled
+                ]
                 if receiver != sender and parts:
                     name, group = _names(plan, stream, receiver)
                     spans = _spans(stream, parts)
                     yield Pair(stream=name, group=group, sender=sender, receiver=receiver, spans=spans)
 
 
-def _asked(history: History, tool: int, stream: PlanStream, receiver: str, sender: str) -> Spans:
+def _requests(history: History, tool: int, stream: PlanStream, receiver: str, sender: str) -> Spans:
     """Return the sequence numbers, from 1, of a receiver's requests.
 
     A system tool reports only their count.
     """
-    if asked := history.tools.requests(tool, receiver, sender):
-        return asked
-    heard = history.tools.heard(tool, receiver, stream.cast.value).get(sender)
-    figures = None if heard is None else heard.figures
+    if requests := history.tools.requests(tool, receiver, sender):
+        return requests
+    reception = history.tools.heard(tool, receiver, stream.cast.value).get(sender)
+    figures = None if reception is None else reception.figures
     return () if figures is None else normal([(1, figures.sent + 1)])
 
 
-def _of_streams(history: History) -> Iterator[Pair]:
+def _stream_pairs(history: History) -> Iterator[Pair]:
     plan = history.plan
     for stream in plan.streams:
         subject = Subject(
@@ -100,7 +108,7 @@ def _of_streams(history: History) -> Iterator[Pair]:
 
 
 def _spans(stream: PlanStream, parts: Iterable[Part]) -> tuple[Heard, ...]:
-    runs = _settled(tuple(_runs(parts)))
+    runs = _smoothed(tuple(_runs(parts)))
     spans = []
     for index, (start, end, reception) in enumerate(runs):
         until = runs[index + 1][0] if index + 1 < len(runs) else end
@@ -129,12 +137,12 @@ def _runs(parts: Iterable[Part]) -> Iterator[_Run]:
         yield last
 
 
-def _settled(runs: tuple[_Run, ...]) -> tuple[_Run, ...]:
+def _smoothed(runs: tuple[_Run, ...]) -> tuple[_Run, ...]:
     """Merge stretches of isolated losses into runs of partial reception."""
     near, found = _NEAR, runs
     while len(found) > 1:
         found = _chained(runs, near)
-        if len(found) <= _MOST_SPANS or near > runs[-1][1]:
+        if len(found) <= _MAX_SPANS or near > runs[-1][1]:
             return found
         near *= 2
     return found
@@ -147,8 +155,8 @@ def _chained(runs: tuple[_Run, ...], near: int) -> tuple[_Run, ...]:
         if run is not None and run[1] - run[0] < near:
             chain.append(run)
             continue
-        accidents = sum(end - start <= _ACCIDENT for start, end, _ in chain)
-        if accidents >= _CHAIN:
+        glitches = sum(end - start <= _MAX_GLITCH for start, end, _ in chain)
+        if glitches >= _MIN_GLITCHES:
             found.append((chain[0][0], chain[-1][1], Reception.SOME))
         else:
             found += chain

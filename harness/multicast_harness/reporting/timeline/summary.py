@@ -15,7 +15,7 @@ from multicast_harness.reporting.timeline.transitions import Turn
 
 _FATE = re.compile(r"^it (did not come|came|got lost by chance): ")
 _NUMBERED = re.compile(r"(.*?)([0-9]+)", re.ASCII)
-_AT_ONCE_S = 1.0
+_SIMULTANEOUS_S = 1.0
 """Receivers that lose a stream within this interval are reported as losing it simultaneously."""
 _ONE_AFTER_THE_OTHER_S = 10.0
 """Members report within this time after a query, so they expire with the same spread (RFC 9776 section 8.3).
@@ -37,14 +37,14 @@ def loss_of(pairs: Sequence[Pair], turns: Iterable[Turn]) -> Loss | None:
     """Return the first loss of a stream that had been received, or else one that was missing from
     the start.
     """
-    return _stopped(pairs, tuple(turn for turn in turns if turn.worse)) or _never(pairs)
+    return _later_loss(pairs, tuple(turn for turn in turns if turn.worse)) or _initial_loss(pairs)
 
 
 def answer(
     verdicts: Sequence[Verdict], loss: Loss | None, wrong: Explanation | None, known: Iterable[Known]
 ) -> str:
     """Return the one-sentence summary of a run. ``wrong`` explains the loss or the failed expectation."""
-    failed = next((one for one in verdicts if one.status is not Status.PASSED), None)
+    failed = next((verdict for verdict in verdicts if verdict.status is not Status.PASSED), None)
     if loss is not None and (wrong is None or wrong.stream == loss.pair.stream.partition(" (")[0]):
         return loss.text if wrong is None else f"{loss.text}: {reason(wrong, known)}"
     if failed is not None:
@@ -57,26 +57,26 @@ def reason(found: Explanation, known: Iterable[Known]) -> str:
     stop = found.stopped_at
     if stop is None or stop.kind is not HopKind.SWITCH or not stop.because:
         return _FATE.sub("", found.summary)
-    members = [one for one in known if (one.fact, one.switch) == (Fact.MEMBER, stop.device)]
-    own = [one for one in members if one.what == found.group]
-    forgotten = any(one.port == stop.port and one.until_s <= found.at_s for one in own)
+    members = [state for state in known if (state.fact, state.switch) == (Fact.MEMBER, stop.device)]
+    own = [state for state in members if state.what == found.group]
+    forgotten = any(state.port == stop.port and state.until_s <= found.at_s for state in own)
     if not forgotten:
         return _FATE.sub("", found.summary)
     later_s = found.at_s + _ONE_AFTER_THE_OTHER_S
-    others = any(one.from_s <= found.at_s and later_s < one.until_s for one in own)
+    others = any(state.from_s <= found.at_s and later_s < state.until_s for state in own)
     whom = f"member port {stop.port}" if others else "all member ports"
     return f"{stop.device} removed {whom} from the group; {stop.because[-1]}"
 
 
-def _stopped(pairs: Sequence[Pair], worse: Sequence[Turn]) -> Loss | None:
+def _later_loss(pairs: Sequence[Pair], worse: Sequence[Turn]) -> Loss | None:
     if not worse:
         return None
     first = min(worse, key=lambda turn: (turn.reception is not Reception.NOTHING, turn.at_s))
     alike = [turn for turn in worse if (turn.stream, turn.reception) == (first.stream, first.reception)]
-    who = range_of({turn.receiver for turn in alike})
-    what = "stopped receiving" if first.reception is Reception.NOTHING else "lost part of"
+    receivers = range_of({turn.receiver for turn in alike})
+    verb = "stopped receiving" if first.reception is Reception.NOTHING else "lost part of"
     at_s = moment(first.at_s).replace(".0 s", " s")
-    when = f"at {at_s}" if alike[-1].at_s - first.at_s <= _AT_ONCE_S else f"from {at_s} onwards"
+    when = f"at {at_s}" if alike[-1].at_s - first.at_s <= _SIMULTANEOUS_S else f"from {at_s} onwards"
     pair, span = next(
         (pair, span)
         for pair in pairs
@@ -84,20 +84,20 @@ def _stopped(pairs: Sequence[Pair], worse: Sequence[Turn]) -> Loss | None:
         for span in pair.spans
         if span.from_s == first.at_s
     )
-    return Loss(text=f"{who} {what} {first.stream} {when}", pair=pair, span=span)
+    return Loss(text=f"{receivers} {verb} {first.stream} {when}", pair=pair, span=span)
 
 
-def _never(pairs: Sequence[Pair]) -> Loss | None:
+def _initial_loss(pairs: Sequence[Pair]) -> Loss | None:
     """Return the loss for receivers that missed all or part of a stream from the start."""
     wrong = [pair for pair in pairs if pair.spans and _misses_beginning(pair)]
     if not wrong:
         return None
     first = wrong[0]
     alike = [pair for pair in wrong if pair.stream == first.stream]
-    who = range_of({pair.receiver for pair in alike})
+    receivers = range_of({pair.receiver for pair in alike})
     later = min(pair.spans[0].until_s for pair in alike)
     nothing = all(pair.spans[0].reception is Reception.NOTHING for pair in alike)
-    text = f"{who} {'did not receive' if nothing else 'lost part of'} {first.stream}"
+    text = f"{receivers} {'did not receive' if nothing else 'lost part of'} {first.stream}"
     if nothing and all(len(pair.spans) > 1 for pair in alike):
         text += f" before {moment(later).replace('.0 s', ' s')}"
     return Loss(text=text, pair=first, span=first.spans[0])

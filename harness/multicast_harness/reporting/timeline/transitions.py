@@ -10,7 +10,7 @@ from multicast_harness.analysis.verdicts.model import Reception
 from multicast_harness.reporting.timeline.model import Event, EventKind, Pair
 
 _RANKS = {Reception.NOTHING: 0, Reception.SOME: 1, Reception.ALL: 2}
-_TOGETHER_S = 2.0
+_SIMULTANEOUS_S = 2.0
 """Changes for different senders within this interval count as simultaneous."""
 
 
@@ -50,16 +50,16 @@ def turns_of(pairs: Iterable[Pair]) -> tuple[Turn, ...]:
             of_all=len(own) == len(senders[stream, receiver]),
         )
         for (stream, receiver, reception, worse), moments in found.items()
-        for at_s, own in _together(moments)
+        for at_s, own in _group_simultaneous(moments)
     ]
     return tuple(sorted(turns, key=lambda turn: turn.at_s))
 
 
-def _together(moments: list[tuple[float, str]]) -> Iterator[tuple[float, tuple[str, ...]]]:
+def _group_simultaneous(moments: list[tuple[float, str]]) -> Iterator[tuple[float, tuple[str, ...]]]:
     """Group the senders that changed simultaneously, and yield each group with its earliest time."""
     first_s, own = 0.0, dict[str, None]()
-    for at_s, sender in sorted(moments, key=lambda one: one[0]):
-        if own and at_s - first_s > _TOGETHER_S:
+    for at_s, sender in sorted(moments, key=lambda change: change[0]):
+        if own and at_s - first_s > _SIMULTANEOUS_S:
             yield first_s, tuple(own)
             own = {}
         if not own:

@@ -22,8 +22,8 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.timeline.builder import tell, tell_history
 from multicast_harness.reporting.timeline.model import Story
 
-_TELL_EVERY_S = 0.25
-_MOST_OF_A_PROCESSOR = 0.1
+_REBUILD_EVERY_S = 0.25
+_MAX_CPU_SHARE = 0.1
 
 
 class Feed(Protocol):
@@ -61,8 +61,8 @@ class Growing:
         self._folder = folder
         self._reader = Reader(folder / FILE_NAME)
         self._records: list[Record] = []
-        self._told = 0
-        self._tell_at_s = 0.0
+        self._records_shown = 0
+        self._rebuild_at_s = 0.0
 
     def goes_on(self) -> bool:
         """Process new records, and return whether more will follow."""
@@ -70,13 +70,13 @@ class Growing:
         self._records += self._reader.new()
         goes_on = lives and not (self._records and isinstance(self._records[-1], Ended))
         began_s = time.monotonic()
-        if len(self._records) > self._told and (began_s >= self._tell_at_s or not goes_on):
-            self._told = len(self._records)
+        if len(self._records) > self._records_shown and (began_s >= self._rebuild_at_s or not goes_on):
+            self._records_shown = len(self._records)
             history = History(self._records, self.plan)
             self.story = tell_history(history, ())
             self.known_s = min(history.known_until_s, self.plan.duration_s)
             took_s = time.monotonic() - began_s
-            self._tell_at_s = began_s + max(_TELL_EVERY_S, took_s / _MOST_OF_A_PROCESSOR)
+            self._rebuild_at_s = began_s + max(_REBUILD_EVERY_S, took_s / _MAX_CPU_SHARE)
         return goes_on
 
 

@@ -24,13 +24,13 @@ class Key(Enum):
     END = "\x1b[F"
 
 
-_ALSO = {
+_ALTERNATIVES = {
     "\x1bOD": Key.BACK, "\x1bOC": Key.ON, "\x1bOH": Key.BEGINNING, "\x1bOF": Key.END,
     "\x1b[1~": Key.BEGINNING, "\x1b[4~": Key.END, "=": Key.FASTER, "Q": Key.QUIT,
 }  # fmt: skip
 """Alternative sequences from other terminals, and alternative keys for the same commands."""
-_KEYS = {**{key.value: key for key in Key}, **_ALSO}
-_MOST = 64
+_KEYS = {**{key.value: key for key in Key}, **_ALTERNATIVES}
+_READ_BYTES = 64
 
 
 class Keyboard:
@@ -59,7 +59,7 @@ class Keyboard:
         """Return the keys that were pressed, waiting up to ``timeout_s`` for input."""
         if not select.select([self._descriptor], [], [], timeout_s)[0]:
             return ()
-        data = os.read(self._descriptor, _MOST)
+        data = os.read(self._descriptor, _READ_BYTES)
         return keys_in(data.decode("ascii", "replace")) if data else (Key.QUIT,)
 
 
@@ -67,7 +67,7 @@ def keys_in(text: str) -> tuple[Key, ...]:
     """Parse terminal input into keys, skipping anything that is not recognised."""
     found: list[Key] = []
     while text:
-        sent = next((one for one in _KEYS if text.startswith(one)), "")
+        sent = next((sequence for sequence in _KEYS if text.startswith(sequence)), "")
         if sent:
             found.append(_KEYS[sent])
         text = text[len(sent) or 1 :]

@@ -9,7 +9,7 @@ from multicast_harness.reporting.timeline.model import Event, EventKind, Story
 
 _SETTLES_S = 5.0
 """The time needed to determine whether a loss is transient or lasting."""
-_OF_RECEIVERS = frozenset({EventKind.LOST, EventKind.HEARD})
+_RECEIVER_EVENTS = frozenset({EventKind.LOST, EventKind.HEARD})
 
 
 def printable(text: str) -> str:
@@ -28,13 +28,13 @@ class Lines:
     """Yields each event once while the timeline of a run grows."""
 
     def __init__(self) -> None:
-        self._told: set[tuple[float, str, EventKind, str]] = set()
+        self._printed: set[tuple[float, str, EventKind, str]] = set()
 
     def new(self, story: Story, until_s: float) -> Iterator[str]:
         """Yield the lines of events that are final and have not been yielded before."""
         for event in story.events:
-            settled_s = until_s - _SETTLES_S if event.kind in _OF_RECEIVERS else until_s
-            key = (event.at_s, event.lane, event.kind, "" if event.kind in _OF_RECEIVERS else event.text)
-            if event.at_s <= settled_s and key not in self._told:
-                self._told.add(key)
+            settled_s = until_s - _SETTLES_S if event.kind in _RECEIVER_EVENTS else until_s
+            key = (event.at_s, event.lane, event.kind, "" if event.kind in _RECEIVER_EVENTS else event.text)
+            if event.at_s <= settled_s and key not in self._printed:
+                self._printed.add(key)
                 yield line(event)

@@ -30,7 +30,7 @@ _COLOURS = {
 }
 _KEYS = "space: pause   left/right: seek 10 s   p/n: previous/next change   +/-: speed   q: quit"
 _KEYS_LIVE = "space: pause   q: quit"
-_FEWEST_EVENTS = 5
+_MIN_EVENTS = 5
 _FRAME = 2
 
 
@@ -50,11 +50,11 @@ class Frame:
         above = Group(
             self._heading(),
             self._switches(switches_at(self.story, self.ports, self.at_s)),
-            self._hearing(),
+            self._reception(),
         )
         height = options.height or console.size.height
         taken = len(console.render_lines(above, options.update(height=None), pad=False))
-        room = max(_FEWEST_EVENTS, height - taken - _FRAME - 1)
+        room = max(_MIN_EVENTS, height - taken - _FRAME - 1)
         yield above
         yield self._events(room)
         yield _text(_KEYS_LIVE if self.live else _KEYS, "dim")
@@ -73,17 +73,17 @@ class Frame:
         table = Table(expand=True, box=None, padding=(0, 2, 0, 0), header_style="dim")
         for heading in ("switch", "querier", "router ports", "members"):
             table.add_column(heading, overflow="fold")
-        for one in switches:
-            members = "; ".join(f"{group}: {names}" for group, names in one.members) or "none"
+        for switch in switches:
+            members = "; ".join(f"{group}: {names}" for group, names in switch.members) or "none"
             table.add_row(
-                _text(one.name, "bold"),
-                _text(one.querier) if one.querier else _text("none", "yellow"),
-                _text(one.router_ports or "none"),
-                _text(f"{members}{' (floods unregistered groups)' if one.floods else ''}"),
+                _text(switch.name, "bold"),
+                _text(switch.querier) if switch.querier else _text("none", "yellow"),
+                _text(switch.router_ports or "none"),
+                _text(f"{members}{' (floods unregistered groups)' if switch.floods else ''}"),
             )
         return table
 
-    def _hearing(self) -> RenderableType:
+    def _reception(self) -> RenderableType:
         return Columns([_matrix(stream, matrix) for stream, matrix in hearing_at(self.story, self.at_s)])
 
     def _events(self, room: int) -> RenderableType:
@@ -107,4 +107,4 @@ def _matrix(stream: str, matrix: Matrix) -> RenderableType:
 
 
 def _text(text: str, style: str = "") -> Text:
-    return Text("\n".join(printable(one) for one in text.split("\n")), style=style)
+    return Text("\n".join(printable(part) for part in text.split("\n")), style=style)

@@ -11,7 +11,7 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.timeline.model import Event, Fact, Known, Pair, Story
 from multicast_harness.reporting.timeline.summary import range_of
 
-_TELLING = 0.05
+_SEEK_MARGIN_S = 0.05
 """An event within this many seconds of the current position is skipped when seeking to the next change."""
 
 
@@ -43,26 +43,28 @@ class Ports:
 def switches_at(story: Story, ports: Ports, at_s: float) -> tuple[SwitchState, ...]:
     """Return the state of every switch at the given time."""
     known: dict[str, list[Known]] = {name: [] for name in ports.switches}
-    for one in story.known:
-        if one.switch in known and _holds(one, at_s):
-            known[one.switch].append(one)
+    for state in story.known:
+        if state.switch in known and _holds(state, at_s):
+            known[state.switch].append(state)
     return tuple(_switch(name, own, ports) for name, own in known.items())
 
 
-def _holds(one: Known, at_s: float) -> bool:
-    return one.from_s <= at_s < one.until_s
+def _holds(state: Known, at_s: float) -> bool:
+    return state.from_s <= at_s < state.until_s
 
 
 def _switch(name: str, known: Iterable[Known], ports: Ports) -> SwitchState:
     members: dict[str, list[str]] = {}
     of: dict[Fact, list[str]] = {fact: [] for fact in Fact}
-    for one in known:
-        if one.fact is Fact.MEMBER:
-            members.setdefault(one.what, []).append(ports.peer(name, one.port) if one.port else "no ports")
-        elif one.fact is Fact.QUERIER:
-            of[one.fact].append(one.what if not one.port else ports.peer(name, one.port))
+    for state in known:
+        if state.fact is Fact.MEMBER:
+            members.setdefault(state.what, []).append(
+                ports.peer(name, state.port) if state.port else "no ports"
+            )
+        elif state.fact is Fact.QUERIER:
+            of[state.fact].append(state.what if not state.port else ports.peer(name, state.port))
         else:
-            of[one.fact].append(ports.peer(name, one.port))
+            of[state.fact].append(ports.peer(name, state.port))
     return SwitchState(
         name=name,
         members=tuple((group, range_of(set(own))) for group, own in sorted(members.items())),
@@ -82,7 +84,9 @@ def hearing_at(story: Story, at_s: float) -> Iterator[tuple[str, Matrix]]:
     for stream, cells in streams.items():
         senders = tuple(dict.fromkeys(sender for sender, _ in cells))
         receivers = tuple(dict.fromkeys((*senders, *(receiver for _, receiver in cells))))
-        receivers = tuple(one for one in receivers if any((sender, one) in cells for sender in senders))
+        receivers = tuple(
+            receiver for receiver in receivers if any((sender, receiver) in cells for sender in senders)
+        )
         yield (
             stream,
             Matrix(
@@ -110,8 +114,8 @@ def next_change(story: Story, at_s: float, *, forward: bool) -> float:
     """Return the time of the next or previous non-repeating event, or else the end or start of the run."""
     moments = [event.at_s for event in story.events if event.count == 1 and event.at_s > 0]
     if forward:
-        return min((one for one in moments if one > at_s + _TELLING), default=story.duration_s)
-    return max((one for one in moments if one < at_s - _TELLING), default=0.0)
+        return min((time_s for time_s in moments if time_s > at_s + _SEEK_MARGIN_S), default=story.duration_s)
+    return max((time_s for time_s in moments if time_s < at_s - _SEEK_MARGIN_S), default=0.0)
 
 
 def last_events(story: Story, at_s: float, most: int) -> tuple[Event, ...]:

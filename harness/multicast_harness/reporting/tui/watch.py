@@ -17,15 +17,15 @@ from multicast_harness.reporting.tui.lines import Lines
 from multicast_harness.reporting.tui.screen import Frame
 from multicast_harness.reporting.tui.snapshot import Ports, next_change
 
-_LOOK_EVERY_S = 0.1
+_POLL_S = 0.1
 _JUMP_S = 10.0
-_SHOWN_IN_S = 30.0
+_TARGET_PLAYBACK_S = 30.0
 _PACES = (1.0, 2.0, 5.0, 10.0, 20.0, 50.0, 100.0, 200.0, 500.0, 1000.0)
 
 
 def pace_for(duration_s: float) -> float:
     """Return a playback speed at which the run takes about half a minute."""
-    return next((pace for pace in _PACES if duration_s / pace <= _SHOWN_IN_S), _PACES[-1])
+    return next((pace for pace in _PACES if duration_s / pace <= _TARGET_PLAYBACK_S), _PACES[-1])
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -47,9 +47,11 @@ class Player:
             case Key.PAUSE:
                 return replace(self, paused=not self.paused)
             case Key.FASTER:
-                return replace(self, pace=next((one for one in _PACES if one > self.pace), _PACES[-1]))
+                return replace(self, pace=next((pace for pace in _PACES if pace > self.pace), _PACES[-1]))
             case Key.SLOWER:
-                return replace(self, pace=next((one for one in _PACES[::-1] if one < self.pace), _PACES[0]))
+                return replace(
+                    self, pace=next((pace for pace in _PACES[::-1] if pace < self.pace), _PACES[0])
+                )
             case _:
                 return self._at(self._target_s(key))
 
@@ -82,7 +84,7 @@ def play(plan: Plan, story: Story, keyboard: Keyboard, pace: float) -> None:
                 frame = Frame(story=story, ports=ports, at_s=player.at_s, pace=pace, live=False)
                 live.update(frame, refresh=True)
                 shown = player
-            keys = keyboard.keys(_LOOK_EVERY_S)
+            keys = keyboard.keys(_POLL_S)
             now_s = time.monotonic()
             player, last_s = player.after(now_s - last_s), now_s
             for key in keys:
@@ -102,7 +104,7 @@ def follow(feed: Feed, keyboard: Keyboard) -> bool:
                 Frame(story=feed.story, ports=ports, at_s=at_s, pace=pace, live=True, doing=feed.doing),
                 refresh=True,
             )
-            for key in keyboard.keys(_LOOK_EVERY_S):
+            for key in keyboard.keys(_POLL_S):
                 if key is Key.QUIT:
                     return False
                 if key is Key.PAUSE:
@@ -119,7 +121,7 @@ def follow_plainly(feed: Feed, say: Callable[[str], None]) -> None:
             lines, attempt = Lines(), feed.attempt
         for line in lines.new(feed.story, feed.known_s):
             say(line)
-        time.sleep(_LOOK_EVERY_S)
+        time.sleep(_POLL_S)
     say_all(feed.story, say, lines)
 
 

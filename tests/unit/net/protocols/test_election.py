@@ -110,7 +110,7 @@ def test_forged_addresses_are_bounded_and_the_lowest_is_never_lost(numbers):
     made = election(own=None)
     for number in numbers:
         made.hear(IPv4Address(number), "p1", 0.0)
-    assert len(made._rivals) <= MOST_HEARD
+    assert len(made._other_queriers) <= MOST_HEARD
     believed = None if made.believed is None else int(made.believed.address)
     assert believed == min(numbers, default=None)
 

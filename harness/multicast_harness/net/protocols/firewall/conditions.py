@@ -84,4 +84,4 @@ Condition = Within | Named | AnyOf
 
 def exactly(asked: Field, *numbers: int, negated: bool = False) -> Within:
     """Return a condition that matches any of the given numbers."""
-    return Within(field=asked, ranges=tuple((one, one) for one in numbers), negated=negated)
+    return Within(field=asked, ranges=tuple((number, number) for number in numbers), negated=negated)

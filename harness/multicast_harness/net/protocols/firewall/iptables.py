@@ -48,7 +48,7 @@ class Call:
         """Apply the command. Raises UnsupportedRuleError if the real tool would reject it."""
         match self._spec.command:
             case "-A" | "-I" | "-R":
-                self._put()
+                self._insert_rules()
             case "-D":
                 self._delete()
             case "-P":
@@ -58,7 +58,7 @@ class Call:
                     chain.rules.clear()
             case "-N":
                 if self._spec.chain in self._chains:
-                    raise self._refused(f"chain {self._spec.chain} already exists")
+                    raise self._error(f"chain {self._spec.chain} already exists")
                 self._chains[self._spec.chain] = Chain(name=self._spec.chain)
             case "-X":
                 self._remove_chains()
@@ -67,35 +67,35 @@ class Call:
             case "-Z":
                 pass
             case _:
-                raise self._refused("no command is specified")
+                raise self._error("no command is specified")
 
-    def _refused(self, problem: str) -> UnsupportedRuleError:
+    def _error(self, problem: str) -> UnsupportedRuleError:
         return UnsupportedRuleError(f'cannot apply "{self._text}": {problem}')
 
     def _chain(self, name: str = "") -> Chain:
         chain = self._chains.get(name or self._spec.chain)
         if chain is None:
-            raise self._refused(f"chain {name or self._spec.chain} does not exist")
+            raise self._error(f"chain {name or self._spec.chain} does not exist")
         return chain
 
-    def _put(self) -> None:
+    def _insert_rules(self) -> None:
         chain, rules = self._chain(), self._rules()
         spec = self._spec
         at = len(chain.rules)
         if spec.command != "-A":
             at = (spec.number or 1) - 1
             if not 0 <= at <= len(chain.rules) - (spec.command == "-R"):
-                raise self._refused(f"chain {chain.name} has no rule {spec.number}")
+                raise self._error(f"chain {chain.name} has no rule {spec.number}")
         chain.rules[at : at + (spec.command == "-R")] = rules
 
     def _rules(self) -> list[FirewallRule]:
         """Build one rule for each combination of source and destination in the command."""
         spec = self._spec
         if spec.wrong:
-            raise self._refused(spec.wrong)
+            raise self._error(spec.wrong)
         chain = spec.chain
         if (spec.asks_in and chain in _OUTGOING) or (spec.asks_out and chain in _INCOMING):
-            raise self._refused(f"the interface option is not valid in chain {chain}")
+            raise self._error(f"the interface option is not valid in chain {chain}")
         action, target, unsupported = spec.action, "", list(spec.unsupported)
         if spec.target in _TERMINAL:
             action = _TERMINAL[spec.target]
@@ -103,7 +103,7 @@ class Call:
             target = self._chain(spec.target).name
             action = Action.GOTO if spec.goes else Action.JUMP
             if self._chains[target].hook:
-                raise self._refused(f"a rule cannot jump to the built-in chain {target}")
+                raise self._error(f"a rule cannot jump to the built-in chain {target}")
         if spec.table == "nat" and action is Action.DROP:
             action = Action.UNKNOWN
             unsupported.append(f"-t nat ... -j {spec.target}")
@@ -124,19 +124,19 @@ class Call:
         chain, spec = self._chain(), self._spec
         if spec.number:
             if spec.number > len(chain.rules):
-                raise self._refused(f"chain {chain.name} has no rule {spec.number}")
+                raise self._error(f"chain {chain.name} has no rule {spec.number}")
             del chain.rules[spec.number - 1]
             return
         for unwanted in self._rules():
             found = [index for index, rule in enumerate(chain.rules) if rule.content == unwanted.content]
             if not found:
-                raise self._refused("there is no matching rule to delete")
+                raise self._error("there is no matching rule to delete")
             del chain.rules[found[0]]
 
     def _set_policy(self) -> None:
         chain, policy = self._chain(), self._spec.policy
         if not chain.hook or policy not in ("ACCEPT", "DROP"):
-            raise self._refused(f"policy {policy} is not valid for chain {chain.name}")
+            raise self._error(f"policy {policy} is not valid for chain {chain.name}")
         chain.accepts, chain.policy_text = policy == "ACCEPT", self._text
 
     def _remove_chains(self) -> None:
@@ -146,13 +146,13 @@ class Call:
                 continue
             used = any(rule.target == chain.name for other in self._chains.values() for rule in other.rules)
             if chain.rules or used:
-                raise self._refused(f"chain {chain.name} is still in use")
+                raise self._error(f"chain {chain.name} is still in use")
             del self._chains[chain.name]
 
     def _rename(self) -> None:
         chain, new = self._chain(), self._spec.policy
         if chain.hook or not new or new in self._chains:
-            raise self._refused(f"chain {chain.name} cannot be given that name")
+            raise self._error(f"chain {chain.name} cannot be given that name")
         raise UnsupportedRuleError(f'cannot evaluate "-E" in "{self._text}"')
 
 

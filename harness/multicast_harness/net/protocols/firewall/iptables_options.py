@@ -69,7 +69,7 @@ _GENERAL = {
 _LONG = _COMMANDS | _GENERAL
 _WITH_VALUE = frozenset("AIRDPNEFXZtpsdiomjgcWw")
 """Short options whose value may be attached without a space, as in ``-p2``."""
-_PORTED = frozenset({6, 17, 33, 132, 136})
+_PROTOCOLS_WITH_PORTS = frozenset({6, 17, 33, 132, 136})
 
 _MATCHES = frozenset(
     {"tcp", "udp", "udplite", "sctp", "dccp", "multiport", "addrtype", "pkttype", "state", "conntrack"}
@@ -102,13 +102,13 @@ _OPTIONS: dict[str, tuple[str, ...]] = {
     "--dst-range": ("iprange",),
 }
 """Maps each match option to the matches that provide it."""
-_SAME = {
+_ALIASES = {
     "--source-port": "--sport",
     "--destination-port": "--dport",
     "--source-ports": "--sports",
     "--destination-ports": "--dports",
 }
-_OF_TCP = {"--tcp-flags": 2, "--syn": 0, "--tcp-option": 1}
+_TCP_OPTIONS = {"--tcp-flags": 2, "--syn": 0, "--tcp-option": 1}
 """Argument counts of TCP options. They are skipped, because simulated networks carry no TCP."""
 _TARGETS = {
     "REJECT": Action.DROP,
@@ -125,7 +125,7 @@ _OTHER_TARGETS = frozenset(
     | {"SECMARK", "SET", "SNAT", "SNPT", "SYNPROXY", "TCPMSS", "TCPOPTSTRIP", "TEE", "TOS", "TPROXY", "TTL"}
 )
 """Built-in targets that cannot be evaluated and must not be mistaken for user-defined chains."""
-_OF_TARGETS = ("--reject-with", "--log-", "--nflog-", "--ulog-", "--type", "--save", "--restore")
+_TARGET_OPTIONS = ("--reject-with", "--log-", "--nflog-", "--ulog-", "--type", "--save", "--restore")
 """Prefixes of target options that do not affect what happens to the packet."""
 _MARKS = ("--set-mark", "--set-xmark", "--or-mark", "--and-mark", "--xor-mark")
 _KINDS = {kind.value for kind in AddressType} | {"anycast", "blackhole", "unreachable", "prohibit", "throw"}
@@ -188,22 +188,22 @@ class _Reader:
             elif word.startswith("-") and len(word) > 1:
                 self._short(word)
             elif not self._skipping:
-                raise self._refused(f'unexpected argument "{word}"')
+                raise self._error(f'unexpected argument "{word}"')
             self._negated = False
         self._spec.conditions[:0] = (self._basic[key] for key in sorted(self._basic))
         return self._spec
 
     # --- tokens ---------------------------------------------------------------------------------------------
 
-    def _refused(self, problem: str) -> UnsupportedRuleError:
+    def _error(self, problem: str) -> UnsupportedRuleError:
         return UnsupportedRuleError(f'cannot apply "{self._text}": {problem}')
 
-    def _wrong(self, problem: str) -> None:
+    def _reject(self, problem: str) -> None:
         self._spec.wrong = self._spec.wrong or problem
 
     def _value(self, option: str) -> str:
         if not self._words:
-            raise self._refused(f"option {option} requires an argument")
+            raise self._error(f"option {option} requires an argument")
         return self._words.pop(0)
 
     def _optional(self) -> str:
@@ -218,26 +218,28 @@ class _Reader:
         name, equals, value = word.partition("=")
         if equals:
             self._words.insert(0, value)
-        known = dict(_LONG) | {one: one for one in _OPTIONS if self._has(one)}
-        known |= {alias: one for alias, one in _SAME.items() if self._has(one)}
+        known = dict(_LONG) | {option: option for option in _OPTIONS if self._is_available(option)}
+        known |= {alias: option for alias, option in _ALIASES.items() if self._is_available(option)}
         found = (
-            {known[name]} if name in known else {one for key, one in known.items() if key.startswith(name)}
+            {known[name]}
+            if name in known
+            else {option for key, option in known.items() if key.startswith(name)}
         )
         if len(found) == 1:
             (option,) = found
             (self._match if option.startswith("--") else self._general)(option)
-        elif self._protocol == PROTOCOLS["tcp"] and name in _OF_TCP:
-            for _ in range(_OF_TCP[name]):
+        elif self._protocol == PROTOCOLS["tcp"] and name in _TCP_OPTIONS:
+            for _ in range(_TCP_OPTIONS[name]):
                 self._value(name)
         elif self._spec.target in ("MARK", "CT") and self._option_of_target(name):
             pass
-        elif self._spec.target and name.startswith(_OF_TARGETS):
+        elif self._spec.target and name.startswith(_TARGET_OPTIONS):
             self._optional()
         elif not self._skipping:
             self._spec.unsupported.append(name)
             self._skipping = True
 
-    def _has(self, option: str) -> bool:
+    def _is_available(self, option: str) -> bool:
         return any(match in self._loaded for match in _OPTIONS[option])
 
     # --- options of every rule ------------------------------------------------------------------------------
@@ -277,7 +279,7 @@ class _Reader:
     def _command(self, option: str) -> None:
         spec = self._spec
         if spec.command:
-            raise self._refused("more than one command is specified")
+            raise self._error("more than one command is specified")
         spec.command = option
         if option in ("-F", "-X", "-Z"):
             spec.chain = self._optional()
@@ -302,12 +304,15 @@ class _Reader:
             self._loaded.extend(("icmp6",) if wanted == ICMPV6 else ())
 
     def _take_addresses(self, option: str, word: str) -> None:
-        asked = Field.SOURCE if option == "-s" else Field.DESTINATION
+        match_field = Field.SOURCE if option == "-s" else Field.DESTINATION
         words = word.split(",")
         if self._negated and len(words) > 1:
-            self._wrong(f'"!" cannot be used with multiple addresses ({word})')
+            self._reject(f'"!" cannot be used with multiple addresses ({word})')
         try:
-            found = tuple((addresses(asked, [one], self._version, negated=self._negated),) for one in words)
+            found = tuple(
+                (addresses(match_field, [address], self._version, negated=self._negated),)
+                for address in words
+            )
         except ValueError as error:
             self._spec.unsupported.append(f"{option} {error}")
             return
@@ -317,9 +322,9 @@ class _Reader:
             self._spec.destinations = found
 
     def _take_interface(self, option: str, word: str) -> None:
-        asked = Field.IN_INTERFACE if option == "-i" else Field.OUT_INTERFACE
+        match_field = Field.IN_INTERFACE if option == "-i" else Field.OUT_INTERFACE
         name = word[:-1] + "*" if word.endswith("+") else word
-        self._basic[option[1]] = Named(field=asked, names=(name,), negated=self._negated)
+        self._basic[option[1]] = Named(field=match_field, names=(name,), negated=self._negated)
         self._spec.asks_in |= option == "-i"
         self._spec.asks_out |= option == "-o"
 
@@ -328,8 +333,8 @@ class _Reader:
         if self._skipping:
             self._spec.unsupported.append(f"-m {name}")
             return
-        if name == "multiport" and self._protocol not in _PORTED:
-            self._wrong("-m multiport requires a preceding -p udp or -p tcp")
+        if name == "multiport" and self._protocol not in _PROTOCOLS_WITH_PORTS:
+            self._reject("-m multiport requires a preceding -p udp or -p tcp")
         self._loaded.append(name)
 
     def _take_target(self, option: str, name: str) -> None:
@@ -349,7 +354,7 @@ class _Reader:
             return True
         if spec.target == "MARK" and name in _MARKS:
             try:
-                spec.mark = _marking(name, self._value(name))
+                spec.mark = _parse_mark(name, self._value(name))
             except ValueError:
                 return False
             spec.action = Action.SET_MARK
@@ -359,8 +364,8 @@ class _Reader:
     # --- options of matches ---------------------------------------------------------------------------------
 
     def _match(self, option: str) -> None:
-        if self._has_ports(option) and self._protocol not in _PORTED:
-            self._wrong(f"option {option} requires -p udp or -p tcp")
+        if self._has_ports(option) and self._protocol not in _PROTOCOLS_WITH_PORTS:
+            self._reject(f"option {option} requires -p udp or -p tcp")
         value = self._value(option)
         try:
             self._spec.conditions.extend(self._conditions(option, value))
@@ -388,13 +393,13 @@ class _Reader:
             case "--state" | "--ctstate":
                 return self._states(option, value)
             case "--src-range" | "--dst-range":
-                asked = Field.SOURCE if option == "--src-range" else Field.DESTINATION
-                return addresses(asked, [value], self._version, negated=self._negated)
+                match_field = Field.SOURCE if option == "--src-range" else Field.DESTINATION
+                return addresses(match_field, [value], self._version, negated=self._negated)
             case _:
                 return self._ports(option, value) if self._has_ports(option) else self._numbers(option, value)
 
-    def _named(self, asked: Field, names: tuple[str, ...]) -> Named:
-        return Named(field=asked, names=names, negated=self._negated)
+    def _named(self, match_field: Field, names: tuple[str, ...]) -> Named:
+        return Named(field=match_field, names=names, negated=self._negated)
 
     def _states(self, option: str, value: str) -> Condition:
         """Parse a state list. ``--ctstate`` also accepts DNAT and SNAT as alternatives (xt_conntrack.c)."""
@@ -414,12 +419,12 @@ class _Reader:
         ranges = tuple(number_range(word, ":", SERVICES, 0xFFFF) for word in words)
         if option == "--ports":
             both = (Field.SOURCE_PORT, Field.DESTINATION_PORT)
-            either = tuple((Within(field=asked, ranges=ranges),) for asked in both)
+            either = tuple((Within(field=match_field, ranges=ranges),) for match_field in both)
             return AnyOf(options=either, negated=self._negated)
-        asked = Field.SOURCE_PORT if option.startswith("--s") else Field.DESTINATION_PORT
-        return Within(field=asked, ranges=ranges, negated=self._negated)
+        match_field = Field.SOURCE_PORT if option.startswith("--s") else Field.DESTINATION_PORT
+        return Within(field=match_field, ranges=ranges, negated=self._negated)
 
-    def _marked(self, value: str) -> Within:
+    def _mark_condition(self, value: str) -> Within:
         word, _, mask = value.partition("/")
         bits = number(mask, {}, _ALL_BITS) if mask else _ALL_BITS
         wanted = number(word, {}, _ALL_BITS)
@@ -427,19 +432,22 @@ class _Reader:
 
     def _kinds(self, option: str, value: str) -> Condition:
         """Parse an addrtype match. For IPv6, all listed types must match (xt_addrtype.c, match_type6)."""
-        asked = Field.SOURCE_KIND if option == "--src-type" else Field.DESTINATION_KIND
+        match_field = Field.SOURCE_KIND if option == "--src-type" else Field.DESTINATION_KIND
         names = tuple(_one_of(word, _KINDS) for word in value.split(","))
         if self._version == 4:
-            return self._named(asked, names)
+            return self._named(match_field, names)
         if not set(names) <= {"unspec", "unicast", "local", "multicast"}:
             raise ValueError(value)
-        each = ((name, "local") if name == "unicast" else (name,) for name in names)
-        return AnyOf(options=(tuple(Named(field=asked, names=one) for one in each),), negated=self._negated)
+        alternatives = ((name, "local") if name == "unicast" else (name,) for name in names)
+        return AnyOf(
+            options=(tuple(Named(field=match_field, names=accepted) for accepted in alternatives),),
+            negated=self._negated,
+        )
 
     def _message_types(self, option: str, value: str) -> tuple[Condition, ...]:
         icmp = option == "--icmp-type"
         if self._protocol != (ICMP if icmp else ICMPV6):
-            self._wrong(f"option {option} requires -p with the matching ICMP protocol")
+            self._reject(f"option {option} requires -p with the matching ICMP protocol")
         if value == "any":
             return ()
         word, slash, code = value.partition("/")
@@ -458,13 +466,13 @@ class _Reader:
                 field=Field.LENGTH, ranges=(number_range(value, ":", {}, 0xFFFF),), negated=self._negated
             )
         if name == "mark":
-            return self._marked(value)
+            return self._mark_condition(value)
         hops = number(value, {}, 255)
         low, high = {"eq": (hops, hops), "lt": (0, hops - 1), "gt": (hops + 1, 255)}[how]
         return Within(field=Field.HOPS, ranges=((low, high),), negated=self._negated)
 
 
-def _marking(option: str, word: str) -> tuple[int, int]:
+def _parse_mark(option: str, word: str) -> tuple[int, int]:
     """Return the value and mask for ``Action.SET_MARK``, as ``iptables -S`` prints them for --set-xmark."""
     first, _, second = word.partition("/")
     value = number(first, {}, _ALL_BITS)

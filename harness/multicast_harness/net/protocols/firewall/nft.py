@@ -31,9 +31,9 @@ class Nft:
         """Parse all scripts and collect their sets. Raises UnsupportedRuleError."""
         for text in texts:
             self._texts[text] = statements(text)
-            for one in self._texts[text]:
-                if one.kind in ("set", "element", "map"):
-                    self.gather_set(one)
+            for statement in self._texts[text]:
+                if statement.kind in ("set", "element", "map"):
+                    self.gather_set(statement)
 
     def gather_set(self, one: Statement) -> None:
         """Collect the elements of a set. Raises UnsupportedRuleError."""
@@ -50,8 +50,8 @@ class Nft:
 
     def run(self, text: str) -> None:
         """Execute a script. Raises UnsupportedRuleError if nft would reject it."""
-        for one in self._texts.get(text, ()):
-            self.do(one)
+        for statement in self._texts.get(text, ()):
+            self.do(statement)
 
     def do(self, one: Statement) -> None:
         """Execute one statement. Raises UnsupportedRuleError."""
@@ -64,108 +64,122 @@ class Nft:
         elif one.kind == "rule":
             self._rule(one)
 
-    def _flush_ruleset(self, one: Statement) -> None:
-        if one.verb != "flush":
-            raise _refused(f"{one.verb} ruleset", one)
+    def _flush_ruleset(self, statement: Statement) -> None:
+        if statement.verb != "flush":
+            raise _unsupported(f"{statement.verb} ruleset", statement)
         for family, table in list(self._tables):
-            if one.family in ("", family):
+            if statement.family in ("", family):
                 del self._tables[family, table]
 
-    def _table(self, one: Statement) -> None:
-        key = one.family, one.table
-        if one.verb == "add" or (one.verb == "create" and key not in self._tables):
-            if one.family not in _IP_FAMILIES:
-                raise _refused(f"table {one.family}", one)
+    def _table(self, statement: Statement) -> None:
+        key = statement.family, statement.table
+        if statement.verb == "add" or (statement.verb == "create" and key not in self._tables):
+            if statement.family not in _IP_FAMILIES:
+                raise _unsupported(f"table {statement.family}", statement)
             self._tables.setdefault(key, {})
             return
-        chains = self._chains(one)
-        if one.verb == "delete":
+        chains = self._chains(statement)
+        if statement.verb == "delete":
             del self._tables[key]
-        elif one.verb == "flush":
+        elif statement.verb == "flush":
             for chain in chains.values():
                 chain.rules.clear()
         else:
-            raise _refused(f"{one.verb} table", one)
+            raise _unsupported(f"{statement.verb} table", statement)
 
-    def _chains(self, one: Statement) -> dict[str, Chain]:
-        chains = self._tables.get((one.family, one.table))
+    def _chains(self, statement: Statement) -> dict[str, Chain]:
+        chains = self._tables.get((statement.family, statement.table))
         if chains is None:
             raise UnsupportedRuleError(
-                f'cannot apply "{one.text}": table {one.family} {one.table} does not exist'
+                f'cannot apply "{statement.text}": table {statement.family} {statement.table} does not exist'
             )
         return chains
 
-    def _find(self, one: Statement) -> Chain:
-        chain = self._chains(one).get(one.name)
+    def _find(self, statement: Statement) -> Chain:
+        chain = self._chains(statement).get(statement.name)
         if chain is None:
-            raise UnsupportedRuleError(f'cannot apply "{one.text}": chain {one.name} does not exist')
+            raise UnsupportedRuleError(
+                f'cannot apply "{statement.text}": chain {statement.name} does not exist'
+            )
         return chain
 
-    def _chain(self, one: Statement) -> None:
-        if one.verb in ("add", "create"):
-            chains = self._chains(one)
-            if one.name not in chains:
-                chains[one.name] = Chain(name=one.name)
-            elif one.verb == "create":
-                raise UnsupportedRuleError(f'cannot apply "{one.text}": chain {one.name} already exists')
-            self._make_base(chains[one.name], one)
+    def _chain(self, statement: Statement) -> None:
+        if statement.verb in ("add", "create"):
+            chains = self._chains(statement)
+            if statement.name not in chains:
+                chains[statement.name] = Chain(name=statement.name)
+            elif statement.verb == "create":
+                raise UnsupportedRuleError(
+                    f'cannot apply "{statement.text}": chain {statement.name} already exists'
+                )
+            self._make_base(chains[statement.name], statement)
             return
-        chain = self._find(one)
-        if one.verb == "flush":
+        chain = self._find(statement)
+        if statement.verb == "flush":
             chain.rules.clear()
-        elif one.verb == "delete":
-            chains = self._chains(one)
+        elif statement.verb == "delete":
+            chains = self._chains(statement)
             used = any(rule.target == chain.name for other in chains.values() for rule in other.rules)
             if used or (chain.rules and not chain.hook):
-                raise UnsupportedRuleError(f'cannot apply "{one.text}": chain {one.name} is still in use')
-            del chains[one.name]
+                raise UnsupportedRuleError(
+                    f'cannot apply "{statement.text}": chain {statement.name} is still in use'
+                )
+            del chains[statement.name]
         else:
-            raise _refused(f"{one.verb} chain", one)
+            raise _unsupported(f"{statement.verb} chain", statement)
 
-    def _make_base(self, chain: Chain, one: Statement) -> None:
-        words = [word for word in one.words if word != "\n"]
+    def _make_base(self, chain: Chain, statement: Statement) -> None:
+        words = [word for word in statement.words if word != "\n"]
         while words:
             end = words.index(";") if ";" in words else len(words)
             part, words = words[:end], words[end + 1 :]
             match part:
                 case ["type", kind, "hook", hook, "priority", *priority] if hook in _HOOKS:
                     chain.hook, chain.translates = hook, kind == "nat"
-                    chain.priority = _priority(priority, one)
+                    chain.priority = _priority(priority, statement)
                     chain.born = 1 + sum(
                         bool(c.hook) for some in self._tables.values() for c in some.values()
                     )
                 case ["policy", ("accept" | "drop") as policy]:
                     chain.accepts = policy == "accept"
-                    chain.policy_text = f"nft chain {one.family} {one.table} {one.name}: policy {policy}"
+                    chain.policy_text = (
+                        f"nft chain {statement.family} {statement.table} {statement.name}: policy {policy}"
+                    )
                 case ["comment", _] | []:
                     pass
                 case _:
-                    raise _refused(shown(part), one)
+                    raise _unsupported(shown(part), statement)
 
-    def _rule(self, one: Statement) -> None:
-        chain, words = self._find(one), list(one.words)
-        at = len(chain.rules) if one.verb == "add" else 0
-        if one.verb not in ("add", "insert") or (words and words[0] in ("handle", "position")):
-            raise _refused(words[0] if words and words[0] in _HANDLES else f"{one.verb} rule", one)
+    def _rule(self, statement: Statement) -> None:
+        chain, words = self._find(statement), list(statement.words)
+        at = len(chain.rules) if statement.verb == "add" else 0
+        if statement.verb not in ("add", "insert") or (words and words[0] in ("handle", "position")):
+            raise _unsupported(
+                words[0] if words and words[0] in _HANDLES else f"{statement.verb} rule", statement
+            )
         if words and words[0] == "index":
             if len(words) < 2 or not words[1].isdigit():
-                raise _refused("index", one)
-            at = int(words[1]) + (one.verb == "add")
-            if at > len(chain.rules) or at - (one.verb == "add") >= len(chain.rules):
-                raise UnsupportedRuleError(f'cannot apply "{one.text}": there is no rule at index {words[1]}')
+                raise _unsupported("index", statement)
+            at = int(words[1]) + (statement.verb == "add")
+            if at > len(chain.rules) or at - (statement.verb == "add") >= len(chain.rules):
+                raise UnsupportedRuleError(
+                    f'cannot apply "{statement.text}": there is no rule at index {words[1]}'
+                )
             words = words[2:]
-        rules = read_rule(words, one, self._sets)
+        rules = read_rule(words, statement, self._sets)
         for rule in rules:
-            if rule.target and rule.target not in self._chains(one):
-                raise UnsupportedRuleError(f'cannot apply "{one.text}": chain {rule.target} does not exist')
+            if rule.target and rule.target not in self._chains(statement):
+                raise UnsupportedRuleError(
+                    f'cannot apply "{statement.text}": chain {rule.target} does not exist'
+                )
         chain.rules[at:at] = rules
 
 
-def _refused(word: str, one: Statement) -> UnsupportedRuleError:
-    return UnsupportedRuleError(f'cannot evaluate "{word}" in "{one.text}"')
+def _unsupported(word: str, statement: Statement) -> UnsupportedRuleError:
+    return UnsupportedRuleError(f'cannot evaluate "{word}" in "{statement.text}"')
 
 
-def _priority(words: list[str], one: Statement) -> int:
+def _priority(words: list[str], statement: Statement) -> int:
     text = "".join(words)
     for name, value in _PRIORITIES.items():
         if text.startswith(name):
@@ -174,4 +188,4 @@ def _priority(words: list[str], one: Statement) -> int:
     try:
         return sum(int(part) for part in parts)
     except ValueError:
-        raise _refused(f"priority {shown(words)}", one) from None
+        raise _unsupported(f"priority {shown(words)}", statement) from None

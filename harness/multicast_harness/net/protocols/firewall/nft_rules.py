@@ -42,7 +42,7 @@ _IPV6_HEADER = 40
 _VERDICTS = {"accept": Action.ACCEPT, "drop": Action.DROP, "reject": Action.DROP, "return": Action.RETURN}
 _VERDICTS |= {"continue": Action.NOTHING}
 _JUMPS = {"jump": Action.JUMP, "goto": Action.GOTO}
-_ELSEWHERE = frozenset(
+_UNMODELLED_STATEMENTS = frozenset(
     {"queue", "masquerade", "snat", "dnat", "redirect", "tproxy", "dup", "fwd", "synproxy"}
 )
 """Statements whose effect on a packet is not modelled."""
@@ -87,17 +87,17 @@ class Selector:
 
 _IPV4 = exactly(Field.VERSION, 4)
 _IPV6 = exactly(Field.VERSION, 6)
-_OF_FAMILY = {"ip": 4, "ip6": 6}
+_IP_VERSIONS = {"ip": 4, "ip6": 6}
 _PORTS = ("udp", "tcp", "udplite", "sctp", "dccp")
-_OF_PROTOCOLS = frozenset((*_PORTS, "icmp", "icmpv6", "igmp", "ah", "esp"))
+_PROTOCOL_HEADERS = frozenset((*_PORTS, "icmp", "icmpv6", "igmp", "ah", "esp"))
 
 
 def _numbers(names: dict[str, int], limit: int) -> Callable[[str], Range]:
     return lambda word: number_range(word, "-", names, limit)
 
 
-def _numeric(asked: Field, limit: int, needs: tuple[Within, ...] = (), **names: int) -> Selector:
-    return Selector(field=asked, needs=needs, ranges=_numbers(names, limit), limit=limit)
+def _numeric(match_field: Field, limit: int, needs: tuple[Within, ...] = (), **names: int) -> Selector:
+    return Selector(field=match_field, needs=needs, ranges=_numbers(names, limit), limit=limit)
 
 
 def _selectors() -> dict[str, Selector]:
@@ -151,8 +151,8 @@ def _selectors() -> dict[str, Selector]:
                 field=end, needs=(need,), ranges=ranges, limit=2 ** (32 if version == 4 else 128) - 1
             )
     for key in ("iif", "iifname", "oif", "oifname"):
-        asked = Field.IN_INTERFACE if key[0] == "i" else Field.OUT_INTERFACE
-        found[key] = found[f"meta {key}"] = Selector(field=asked)
+        match_field = Field.IN_INTERFACE if key[0] == "i" else Field.OUT_INTERFACE
+        found[key] = found[f"meta {key}"] = Selector(field=match_field)
     for key in ("mark", "pkttype"):
         found[key] = found[f"meta {key}"]
     return found
@@ -163,7 +163,7 @@ _STARTERS = frozenset(
     {key.split()[0] for key in _SELECTORS}
     | set(_VERDICTS)
     | set(_JUMPS)
-    | _ELSEWHERE
+    | _UNMODELLED_STATEMENTS
     | {"counter", "log", "comment", "notrack"}
 )
 
@@ -176,7 +176,7 @@ def read_rule(words: Sequence[str], one: Statement, sets: Sets) -> tuple[Firewal
 class _RuleReader:
     def __init__(self, words: Sequence[str], one: Statement, sets: Sets) -> None:
         self._words = list(words)
-        self._one = one
+        self._statement = one
         self._sets = sets
         self._conditions: list[Condition] = []
         self._rule = FirewallRule(text=one.text)
@@ -199,24 +199,24 @@ class _RuleReader:
                 self._rule = replace(self._rule, comment=unquoted(self._value()))
             elif word == "notrack":
                 self._emit(Action.NO_TRACKING)
-            elif word in _ELSEWHERE:
+            elif word in _UNMODELLED_STATEMENTS:
                 self._unknown(word, Action.UNKNOWN)
             else:
                 self._expression(word)
         action = self._rule.action
         if action is Action.NOTHING and not _HARMLESS.issuperset(self._unsupported):
             action = Action.UNKNOWN
-        last = self._made(action, self._rule.target)
+        last = self._build_rule(action, self._rule.target)
         return (*self._done, last)
 
     # --- statements -----------------------------------------------------------------------------------------
 
     def _value(self) -> str:
         if not self._words:
-            raise UnsupportedRuleError(f'cannot parse "{self._one.text}": the rule is incomplete')
+            raise UnsupportedRuleError(f'cannot parse "{self._statement.text}": the rule is incomplete')
         return self._words.pop(0)
 
-    def _made(self, action: Action, target: str = "", *more: Condition) -> FirewallRule:
+    def _build_rule(self, action: Action, target: str = "", *more: Condition) -> FirewallRule:
         return replace(
             self._rule,
             action=action,
@@ -230,7 +230,7 @@ class _RuleReader:
 
     def _emit(self, action: Action) -> None:
         """Add a rule for a non-terminal statement."""
-        self._done.append(self._made(action))
+        self._done.append(self._build_rule(action))
 
     def _unknown(self, word: str, action: Action | None = None) -> None:
         """Record an unsupported token and skip to the next recognised one."""
@@ -269,17 +269,17 @@ class _RuleReader:
         while True:
             found, name = self._selector(word)
             if found is None:
-                if word in _OF_PROTOCOLS:
+                if word in _PROTOCOL_HEADERS:
                     # As in nft, a header field implies a match on that header's protocol.
-                    self._need(exactly(Field.PROTOCOL, PROTOCOLS[word]))
+                    self._require(exactly(Field.PROTOCOL, PROTOCOLS[word]))
                 self._unknown(name)
                 return
-            if name.startswith("th ") and not self._is_with_ports():
+            if name.startswith("th ") and not self._matches_only_port_protocols():
                 self._unknown(name)
                 return
             selectors.append(found)
             for need in found.needs:
-                self._need(need)
+                self._require(need)
             if self._words[:1] != ["."]:
                 break
             self._words.pop(0)
@@ -291,15 +291,15 @@ class _RuleReader:
 
     def _route(self) -> None:
         """Consume a routing table lookup, ``fib KEY . KEY oif VALUE``, and record it as unsupported."""
-        asked = ["fib", self._value()]
+        tokens = ["fib", self._value()]
         while self._words[:1] == ["."]:
-            asked += [self._value(), self._value()]
-        asked.append(self._value())
+            tokens += [self._value(), self._value()]
+        tokens.append(self._value())
         if self._words[:1] and self._words[0] in _OPERATORS:
-            asked.append(self._value())
+            tokens.append(self._value())
         word = self._value()
         self._elements(word)
-        self._unsupported.append(" ".join((*asked, word)))
+        self._unsupported.append(" ".join((*tokens, word)))
 
     def _selector(self, word: str) -> tuple[Selector | None, str]:
         for length in (3, 2, 1):
@@ -309,23 +309,28 @@ class _RuleReader:
                 return _SELECTORS[name], name
         return None, " ".join((word, *self._words[:1])) if word in _STARTERS else word
 
-    def _need(self, need: Within) -> None:
-        family = _OF_FAMILY.get(self._one.family)
+    def _require(self, need: Within) -> None:
+        family = _IP_VERSIONS.get(self._statement.family)
         if need.field is Field.VERSION and family is not None:
             if not need.holds(family):
                 raise UnsupportedRuleError(
-                    f"cannot apply \"{self._one.text}\": the rule's address family differs from the table's"
+                    f'cannot apply "{self._statement.text}": '
+                    "the rule's address family differs from the table's"
                 )
             return
         if need not in self._conditions:
             self._conditions.append(need)
 
-    def _is_with_ports(self) -> bool:
+    def _matches_only_port_protocols(self) -> bool:
         """Return whether the rule so far matches only protocols with ports, which ``th`` requires."""
         of_protocol = [
-            one for one in self._conditions if isinstance(one, Within) and one.field is Field.PROTOCOL
+            condition
+            for condition in self._conditions
+            if isinstance(condition, Within) and condition.field is Field.PROTOCOL
         ]
-        return any(not any(one.holds(number) for number in (ICMP, IGMP, ICMPV6)) for one in of_protocol)
+        return any(
+            not any(condition.holds(number) for number in (ICMP, IGMP, ICMPV6)) for condition in of_protocol
+        )
 
     def _set_mark(self, word: str) -> None:
         words = [word, *self._words[:3]]
@@ -340,7 +345,7 @@ class _RuleReader:
         except ValueError:
             self._unknown(f"mark set {words[2]}", Action.UNKNOWN)
             return
-        self._done.append(replace(self._made(Action.SET_MARK), mark=(value, _ALL_BITS)))
+        self._done.append(replace(self._build_rule(Action.SET_MARK), mark=(value, _ALL_BITS)))
 
     def _compare(self, selectors: list[Selector]) -> None:
         if self._words[:1] == ["vmap"]:
@@ -352,14 +357,14 @@ class _RuleReader:
             self._words.pop(0)
         negated = operator == "!="
         if operator in ("<", ">", "<=", ">="):
-            self._conditions.append(_ordered(selectors[0], operator, self._value()))
+            self._conditions.append(_comparison_condition(selectors[0], operator, self._value()))
             return
         elements = self._elements(self._value())
         if len(selectors) == 1:
-            words = [" ".join(one) for one in elements]
+            words = [" ".join(element) for element in elements]
             self._conditions.append(selectors[0].condition(words, negated=negated))
             return
-        options = tuple(_together(selectors, one) for one in elements)
+        options = tuple(_concatenated_conditions(selectors, element) for element in elements)
         self._conditions.append(AnyOf(options=options, negated=negated))
 
     def _elements(self, word: str) -> list[list[str]]:
@@ -367,9 +372,11 @@ class _RuleReader:
         if word == "{":
             return _split(self._braces())
         if word.startswith("@"):
-            key = self._one.family, self._one.table, word[1:]
+            key = self._statement.family, self._statement.table, word[1:]
             if key not in self._sets:
-                raise UnsupportedRuleError(f'cannot apply "{self._one.text}": set {word} does not exist')
+                raise UnsupportedRuleError(
+                    f'cannot apply "{self._statement.text}": set {word} does not exist'
+                )
             return _split(self._sets[key])
         words = [word]
         while self._words and (self._words[0] in (",", ".", "-") or words[-1] in (",", ".", "-")):
@@ -394,10 +401,10 @@ class _RuleReader:
             key, _, verdict = _KEY_AND_VERDICT.sub("\0", " ".join(element), count=1).partition("\0")
             if not verdict:
                 raise ValueError(f"vmap {key}")
-            conditions = _together(selectors, [word for word in key.split() if word != "."])
+            conditions = _concatenated_conditions(selectors, [word for word in key.split() if word != "."])
             name, _, target = verdict.partition(" ")
             action = _VERDICTS.get(name) or _JUMPS[name]
-            self._done.append(self._made(action, unquoted(target), *conditions))
+            self._done.append(self._build_rule(action, unquoted(target), *conditions))
 
 
 def _split(words: Sequence[str], *, keep_dots: bool = False) -> list[list[str]]:
@@ -412,16 +419,18 @@ def _split(words: Sequence[str], *, keep_dots: bool = False) -> list[list[str]]:
             elements[-1][-1] += word
         elif word != "." or keep_dots:
             elements[-1].append(word)
-    return [one for one in elements if one]
+    return [element for element in elements if element]
 
 
-def _together(selectors: Sequence[Selector], words: Sequence[str]) -> tuple[Within | Named, ...]:
+def _concatenated_conditions(
+    selectors: Sequence[Selector], words: Sequence[str]
+) -> tuple[Within | Named, ...]:
     if len(words) != len(selectors):
         raise ValueError(" . ".join(words))
-    return tuple(one.condition([word]) for one, word in zip(selectors, words, strict=True))
+    return tuple(selector.condition([word]) for selector, word in zip(selectors, words, strict=True))
 
 
-def _ordered(selector: Selector, operator: str, word: str) -> Within:
+def _comparison_condition(selector: Selector, operator: str, word: str) -> Within:
     if selector.ranges is None:
         raise ValueError(word)
     value, high = selector.range(word)

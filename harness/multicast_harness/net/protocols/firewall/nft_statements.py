@@ -78,11 +78,11 @@ class _Reader:
                 self._at -= 1
                 yield from self._command("add")
             else:
-                raise self._refused(word)
+                raise self._unsupported(word)
 
     # --- tokens ---------------------------------------------------------------------------------------------
 
-    def _refused(self, word: str) -> UnsupportedRuleError:
+    def _unsupported(self, word: str) -> UnsupportedRuleError:
         line = self._line()
         return UnsupportedRuleError(f'cannot evaluate "{word}" in "nft {line}"')
 
@@ -140,7 +140,7 @@ class _Reader:
     def _define(self) -> None:
         name = self._next()
         if self._next() != "=":
-            raise self._refused("define")
+            raise self._unsupported("define")
         self._defined[name] = self._until_end()
 
     # --- commands -------------------------------------------------------------------------------------------
@@ -154,7 +154,7 @@ class _Reader:
             self._until_end()
             return
         if kind not in _KINDS or verb in ("replace", "rename", "destroy"):
-            raise self._refused(f"{verb} {kind}")
+            raise self._unsupported(f"{verb} {kind}")
         if kind == "ruleset":
             family = self._next() if self._peek() in FAMILIES else ""
             yield Statement(verb=verb, kind=kind, family=family)
@@ -168,7 +168,7 @@ class _Reader:
         words = self._until_end()
         if kind != "rule" and words:
             if words[0] != "{" or words[-1] != "}":
-                raise self._refused(words[0])
+                raise self._unsupported(words[0])
             words = words[1:-1]
         yield self._statement(verb, kind, (family, table, name), words)
 
@@ -197,26 +197,26 @@ class _Reader:
                 name = unquoted(self._next())
                 self._skip_blank()
                 if self._next() != "{":
-                    raise self._refused(word)
+                    raise self._unsupported(word)
                 yield self._statement("add", word, (family, table, name), self._block())
             elif word == "flags":
                 self._flags()
             elif word == "comment" or word in _OBJECTS:
                 self._until_end()
             else:
-                raise self._refused(word)
+                raise self._unsupported(word)
         yield from rules
 
     def _flags(self) -> None:
         """Consume a table's flags. Ownership flags have no effect, and dormant tables are rejected."""
         if "dormant" in self._until_end():
-            raise self._refused("flags dormant")
+            raise self._unsupported("flags dormant")
 
     def _chain(self, place: tuple[str, str, str], rules: list[Statement]) -> Iterator[Statement]:
         """Parse a chain block. Yield the chain, and defer its rules to ``rules`` until all chains exist."""
         self._skip_blank()
         if self._next() != "{":
-            raise self._refused("chain")
+            raise self._unsupported("chain")
         base: list[str] = []
         while True:
             self._skip_blank()

@@ -21,7 +21,7 @@ MOST_RULES = 200_000
 """Maximum number of rules evaluated per packet. Repeated jumps between chains can take exponential time."""
 _PROTOCOLS = (IGMP, UDP, ICMPV6)
 _HOOKS = {Direction.IN: ("prerouting", "input"), Direction.OUT: ("output", "postrouting")}
-_ENDS = (
+_MAY_TERMINATE = (
     *("-j NFQUEUE", "-j QUEUE", "-j CLUSTERIP", "-j SYNPROXY", "-j TPROXY"),
     *("queue", "synproxy", "tproxy", "vmap", "xt", ANYTHING),
 )
@@ -80,7 +80,7 @@ class _Walk:
 
     def __init__(self, packet: Packet, direction: Direction) -> None:
         self._passage = Passage(direction, packet, ())
-        self._open: set[Field] = set()
+        self._uncertain_fields: set[Field] = set()
         """Fields whose value is uncertain because a rule may have modified them."""
         self._left = MOST_RULES
         self._accepts = False
@@ -107,7 +107,7 @@ class _Walk:
             self._left -= 1
             if self._left < 0:
                 raise TooManyRulesError
-            met = self._meets(rule)
+            met = self._matches(rule)
             if met is False:
                 continue
             goes_on, may_return = self._act(rule, chains, sure=sure and met is True and not returns)
@@ -131,16 +131,16 @@ class _Walk:
             case Action.GOTO:
                 goes_on, may_return = False, self._walk(chains[rule.target], chains, sure=sure)
             case Action.NO_TRACKING | Action.SET_MARK:
-                self._write(rule, sure=sure)
+                self._modify_packet(rule, sure=sure)
             case Action.UNKNOWN:
                 may_return = self._do_unknown(rule)
             case Action.NOTHING:
                 pass
         return goes_on, may_return
 
-    def _write(self, rule: FirewallRule, *, sure: bool) -> None:
+    def _modify_packet(self, rule: FirewallRule, *, sure: bool) -> None:
         if not sure:
-            self._open.add(Field.MARK if rule.action is Action.SET_MARK else Field.STATE)
+            self._uncertain_fields.add(Field.MARK if rule.action is Action.SET_MARK else Field.STATE)
         elif rule.action is Action.SET_MARK:
             self._passage.set_mark(*rule.mark)
         else:
@@ -149,16 +149,16 @@ class _Walk:
     def _do_unknown(self, rule: FirewallRule) -> bool:
         """Account for an unknown action, and return whether it may return from the chain."""
         if any(word.startswith(_MARKS) for word in rule.unsupported):
-            self._open.add(Field.MARK)
-        if not any(word.startswith(_ENDS) for word in rule.unsupported):
+            self._uncertain_fields.add(Field.MARK)
+        if not any(word.startswith(_MAY_TERMINATE) for word in rule.unsupported):
             return False
         self._accepts = True
         self._drops = self._drops or rule.text
         return True
 
-    def _meets(self, rule: FirewallRule) -> bool | None:
+    def _matches(self, rule: FirewallRule) -> bool | None:
         """Return whether the packet matches a rule, or None if that is unknown."""
-        known = [self._holds(one) for one in rule.conditions]
+        known = [self._holds(condition) for condition in rule.conditions]
         if False in known:
             return False
         known += [_assumed(word, rule.text) for word in rule.unsupported if _is_match(word, rule)]
@@ -167,12 +167,12 @@ class _Walk:
         return None if None in known else True
 
     def _holds(self, condition: Condition) -> bool | None:
-        asked = (
-            {one.field for some in condition.options for one in some}
+        fields = (
+            {member.field for some in condition.options for member in some}
             if isinstance(condition, AnyOf)
             else {condition.field}
         )
-        return None if asked & self._open else self._passage.meets(condition)
+        return None if fields & self._uncertain_fields else self._passage.meets(condition)
 
 
 def _is_match(word: str, rule: FirewallRule) -> bool:
@@ -181,7 +181,11 @@ def _is_match(word: str, rule: FirewallRule) -> bool:
 
 
 def _assumed(word: str, text: str) -> bool | None:
-    found = (holds for asked, beside, holds in _ASSUMED if asked.search(word) and beside.search(text))
+    found = (
+        holds
+        for match_pattern, beside, holds in _ASSUMED
+        if match_pattern.search(word) and beside.search(text)
+    )
     return next(found, None)
 
 
@@ -203,18 +207,26 @@ def named_origins(
         for rule in chain.rules:
             if rule.target in chains:
                 waiting.append((chains[rule.target], chains))
-            for one in _simple(rule):
-                if one.field is by_interface and isinstance(one, Named):
-                    interfaces.update(dict.fromkeys(one.names))
-                elif one.field is Field.SOURCE and isinstance(one, Within):
-                    sources.update(dict.fromkeys(one.ranges))
+            for condition in _individual_conditions(rule):
+                if condition.field is by_interface and isinstance(condition, Named):
+                    interfaces.update(dict.fromkeys(condition.names))
+                elif condition.field is Field.SOURCE and isinstance(condition, Within):
+                    sources.update(dict.fromkeys(condition.ranges))
     return tuple(interfaces), tuple(sources)
 
 
-def _simple(rule: FirewallRule) -> Iterator[Within | Named]:
+def _individual_conditions(rule: FirewallRule) -> Iterator[Within | Named]:
     """Yield the individual conditions of a rule, unless its protocol excludes queries and datagrams."""
-    protocols = [one for one in rule.conditions if not isinstance(one, AnyOf) and one.field is Field.PROTOCOL]
-    if not all(any(map(one.holds, _PROTOCOLS)) for one in protocols):
+    protocols = [
+        condition
+        for condition in rule.conditions
+        if not isinstance(condition, AnyOf) and condition.field is Field.PROTOCOL
+    ]
+    if not all(any(map(condition.holds, _PROTOCOLS)) for condition in protocols):
         return
-    for one in rule.conditions:
-        yield from (each for some in one.options for each in some) if isinstance(one, AnyOf) else (one,)
+    for condition in rule.conditions:
+        yield from (
+            (member for some in condition.options for member in some)
+            if isinstance(condition, AnyOf)
+            else (condition,)
+        )

@@ -111,13 +111,16 @@ def kind_of(address: Address, own: Sequence[OwnAddress]) -> AddressType:
     if isinstance(address, IPv4Address):
         if int(address) >> 24 == 0 or int(address) == 0xFFFFFFFF:
             return AddressType.BROADCAST
-        if any(address == one.network.broadcast_address and one.network.prefixlen < 31 for one in own):
+        if any(
+            address == interface.network.broadcast_address and interface.network.prefixlen < 31
+            for interface in own
+        ):
             return AddressType.BROADCAST
     elif address.is_unspecified:
         return AddressType.UNSPEC
     return (
         AddressType.LOCAL
-        if address.is_loopback or any(address == one.ip for one in own)
+        if address.is_loopback or any(address == interface.ip for interface in own)
         else AddressType.UNICAST
     )
 

@@ -26,11 +26,11 @@ from multicast_harness.net.protocols.firewall.rules import (
 )
 
 _COUNTERS = re.compile(r"^\[\d+:\d+\]\s*")
-_ENDINGS = frozenset({"ACCEPT", "DROP", "RETURN"})
+_TERMINAL_TARGETS = frozenset({"ACCEPT", "DROP", "RETURN"})
 _HIDDEN = "its rules are not shown"
 
 
-def _open_rule(text: str) -> FirewallRule:
+def _placeholder_rule(text: str) -> FirewallRule:
     return FirewallRule(text=text, action=Action.UNKNOWN, unsupported=(ANYTHING,))
 
 
@@ -74,18 +74,18 @@ def _add(tables: Tables, chains: dict[str, Chain], place: tuple[str, str], line:
     try:
         spec = read_spec(tool, tuple(shlex.split(rule)), shown)
         spec.table = table
-        _show(chains, spec.chain)
-        if spec.action is None and spec.target not in _ENDINGS and spec.target not in chains:
-            chains[spec.target] = Chain(name=spec.target, rules=[_open_rule(f"{shown} ({_HIDDEN})")])
+        _mark_listed(chains, spec.chain)
+        if spec.action is None and spec.target not in _TERMINAL_TARGETS and spec.target not in chains:
+            chains[spec.target] = Chain(name=spec.target, rules=[_placeholder_rule(f"{shown} ({_HIDDEN})")])
         Call(tables, tool, spec, shown).run()
     except (UnsupportedRuleError, ValueError):
         # ValueError is raised for unclosed quotes.
         name = spec.chain if spec is not None else "".join(rule.split()[1:2])
         if name in chains:
-            chains[name].rules.append(_open_rule(shown))
+            chains[name].rules.append(_placeholder_rule(shown))
 
 
-def _show(chains: dict[str, Chain], name: str) -> None:
+def _mark_listed(chains: dict[str, Chain], name: str) -> None:
     """Create the chain if necessary and remove its placeholder rule, because its rules are listed."""
     chain = chains.setdefault(name, Chain(name=name))
     if chain.rules and chain.rules[0].text.endswith(f"({_HIDDEN})"):
@@ -118,7 +118,7 @@ class _Nft(Nft):
         except UnsupportedRuleError:
             chain = self._chains_by_place.get((one.family, one.table), {}).get(one.name)
             if one.kind == "rule" and chain is not None:
-                chain.rules.append(_open_rule(one.text))
+                chain.rules.append(_placeholder_rule(one.text))
 
 
 def _without_loops(tables: Tables) -> Ruleset:
@@ -127,5 +127,7 @@ def _without_loops(tables: Tables) -> Ruleset:
     if wrong:
         for chains in tables.values():
             for chain in chains.values():
-                chain.rules = [_open_rule(one.text) if id(one) in wrong else one for one in chain.rules]
+                chain.rules = [
+                    _placeholder_rule(rule.text) if id(rule) in wrong else rule for rule in chain.rules
+                ]
     return Ruleset(tables)

@@ -36,7 +36,7 @@ _SEE_FRAGMENTS = {4: frozenset({"prerouting"}), 6: frozenset({"prerouting", "inp
 """Hooks that see individual fragments, unless conntrack has reassembled them first (at priority -400)."""
 _FRAGMENT_HEADER = 44
 _FIRST_BYTES_OF_IPV6 = 0x6000
-_BEHIND_THE_HEADER = (Field.SOURCE_PORT, Field.DESTINATION_PORT, Field.MESSAGE_TYPE, Field.MESSAGE_CODE)
+_TRANSPORT_FIELDS = (Field.SOURCE_PORT, Field.DESTINATION_PORT, Field.MESSAGE_TYPE, Field.MESSAGE_CODE)
 _FAMILIES = {4: frozenset({"ip", "inet"}), 6: frozenset({"ip6", "inet"})}
 _POSSIBLE: dict[Field, tuple[int | str, ...]] = {
     Field.PROTOCOL: (ICMP, IGMP, UDP, ICMPV6),
@@ -91,8 +91,12 @@ class FirewallRule:
         """Whether the rule can match a packet in a simulated network and has an effect when it does."""
         if self.action is Action.NOTHING:
             return False
-        simple = (one for one in self.conditions if not isinstance(one, AnyOf))
-        return all(any(map(one.holds, _POSSIBLE[one.field])) for one in simple if one.field in _POSSIBLE)
+        simple = (condition for condition in self.conditions if not isinstance(condition, AnyOf))
+        return all(
+            any(map(condition.holds, _POSSIBLE[condition.field]))
+            for condition in simple
+            if condition.field in _POSSIBLE
+        )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -164,7 +168,7 @@ class Passage:
         if self.values[Field.VERSION] == 6:
             piece.values[Field.NEXT_HEADER] = _FRAGMENT_HEADER
         if number:
-            piece.values |= dict.fromkeys(_BEHIND_THE_HEADER)
+            piece.values |= dict.fromkeys(_TRANSPORT_FIELDS)
             first_bytes = 0 if self.values[Field.VERSION] == 4 else _FIRST_BYTES_OF_IPV6
             piece.values[Field.SOURCE_PORT_BYTES] = first_bytes
             piece.values[Field.DESTINATION_PORT_BYTES] = 0
@@ -186,7 +190,9 @@ class Passage:
     def meets(self, condition: Condition) -> bool:
         """Return whether the packet matches a condition."""
         if isinstance(condition, AnyOf):
-            met = any(all(one.holds(self.values[one.field]) for one in some) for some in condition.options)
+            met = any(
+                all(member.holds(self.values[member.field]) for member in some) for some in condition.options
+            )
             return met is not condition.negated
         return condition.holds(self.values[condition.field])
 
@@ -208,7 +214,9 @@ class Ruleset:
 
     def __init__(self, tables: Tables) -> None:
         self._bases: dict[tuple[int, str], tuple[tuple[Chain, dict[str, Chain]], ...]] = {}
-        self._tracks = {version: _tracks(tables, families) for version, families in _FAMILIES.items()}
+        self._uses_conntrack = {
+            version: _uses_conntrack(tables, families) for version, families in _FAMILIES.items()
+        }
         for version, families in _FAMILIES.items():
             for hook in (hook for hooks in _HOOKS.values() for hook in hooks):
                 found = [
@@ -218,7 +226,7 @@ class Ruleset:
                     for chain in chains.values()
                     if chain.hook == hook
                 ]
-                found.sort(key=lambda one: (one[0].priority, -one[0].born))
+                found.sort(key=lambda base: (base[0].priority, -base[0].born))
                 self._bases[version, hook] = tuple(found)
 
     def rule(self, direction: Direction, packet: Packet, own: Sequence[OwnAddress] = ()) -> Ruling:
@@ -226,7 +234,9 @@ class Ruleset:
         whole, by = Passage(direction, packet, own), ""
         pieces = tuple(whole.piece(number) for number in range(len(packet.fragments)))
         for hook in _HOOKS[direction]:
-            in_pieces = pieces and hook in _SEE_FRAGMENTS[packet.version] and not self._tracks[packet.version]
+            in_pieces = (
+                pieces and hook in _SEE_FRAGMENTS[packet.version] and not self._uses_conntrack[packet.version]
+            )
             for passage in pieces if in_pieces else (whole,):
                 ruling = self._pass_hook(hook, packet.version, passage)
                 if not ruling.passes:
@@ -263,7 +273,7 @@ class Ruleset:
 def _walk(chain: Chain, chains: dict[str, Chain], passage: Passage) -> Ruling | None:
     """Return a chain's verdict, or None if it ends or returns without one."""
     for rule in chain.rules:
-        if not all(passage.meets(one) for one in rule.conditions):
+        if not all(passage.meets(condition) for condition in rule.conditions):
             continue
         match rule.action:
             case Action.ACCEPT | Action.DROP:
@@ -292,11 +302,11 @@ def loops(tables: Tables) -> Iterator[FirewallRule]:
     for chains in tables.values():
         for chain in chains.values():
             yield from (
-                rule for rule in chain.rules if rule.target and _leads(rule.target, chain.name, chains)
+                rule for rule in chain.rules if rule.target and _reaches(rule.target, chain.name, chains)
             )
 
 
-def _leads(start: str, end: str, chains: dict[str, Chain]) -> bool:
+def _reaches(start: str, end: str, chains: dict[str, Chain]) -> bool:
     waiting, seen = [start], {start}
     for name in waiting:
         if name == end:
@@ -307,14 +317,19 @@ def _leads(start: str, end: str, chains: dict[str, Chain]) -> bool:
     return False
 
 
-def _tracks(tables: Tables, families: frozenset[str]) -> bool:
+def _uses_conntrack(tables: Tables, families: frozenset[str]) -> bool:
     """Return whether rules in these families have caused the kernel to load conntrack."""
     for (family, _), chains in tables.items():
         if family not in families:
             continue
         for chain in chains.values():
-            simple = (one for rule in chain.rules for one in rule.conditions if not isinstance(one, AnyOf))
-            if chain.translates or any(one.field is Field.STATE for one in simple):
+            simple = (
+                condition
+                for rule in chain.rules
+                for condition in rule.conditions
+                if not isinstance(condition, AnyOf)
+            )
+            if chain.translates or any(condition.field is Field.STATE for condition in simple):
                 return True
     return False
 

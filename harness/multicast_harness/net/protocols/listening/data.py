@@ -7,22 +7,43 @@ names. Infinity, which JSON cannot represent, becomes null.
 from __future__ import annotations
 
 import math
-import re
 from dataclasses import fields, is_dataclass
 from enum import Enum
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness.net.protocols.listening.events import Event
+from multicast_harness.net.protocols.listening.events import (
+    DamagedHeard,
+    DataBegan,
+    Event,
+    Left,
+    NobodyAsks,
+    QuerierChanged,
+    QueryHeard,
+    RanOut,
+    Reported,
+    RouterHeard,
+)
 from multicast_harness.net.protocols.listening.summary import Summary
 
 Data = str | int | float | bool | None | list["Data"] | dict[str, "Data"]
 
-_WORD = re.compile(r"(?<!^)(?=[A-Z])")
+_EVENT_NAMES: dict[type[Event], str] = {
+    QueryHeard: "query-heard",
+    QuerierChanged: "querier-changed",
+    NobodyAsks: "nobody-asks",
+    Reported: "reported",
+    Left: "left",
+    RanOut: "ran-out",
+    RouterHeard: "router-heard",
+    DataBegan: "data-began",
+    DamagedHeard: "damaged-heard",
+}
+"""The values of the ``event`` key. They are part of the JSON format and must not change."""
 
 
 def of_event(event: Event) -> dict[str, Data]:
     """Convert an event. The ``event`` key contains its kind, for example ``query-heard``."""
-    return {"event": _WORD.sub("-", type(event).__name__).lower(), **_fields(event)}
+    return {"event": _EVENT_NAMES[type(event)], **_fields(event)}
 
 
 def of_summary(summary: Summary) -> dict[str, Data]:
@@ -31,16 +52,16 @@ def of_summary(summary: Summary) -> dict[str, Data]:
         "event": "summary",
         "querier_heard": summary.heard_a_querier,
         **_fields(summary),
-        "flooded": [_plain(stream) for stream in summary.flooded],
+        "flooded": [_to_data(stream) for stream in summary.flooded],
     }
 
 
 def _fields(value: object) -> dict[str, Data]:
     assert is_dataclass(value)
-    return {field.name: _plain(getattr(value, field.name)) for field in fields(value)}
+    return {field.name: _to_data(getattr(value, field.name)) for field in fields(value)}
 
 
-def _plain(value: object) -> Data:
+def _to_data(value: object) -> Data:
     plain: Data
     match value:
         case None | bool() | int() | str():
@@ -54,7 +75,7 @@ def _plain(value: object) -> Data:
         case bytes():
             plain = value.hex(":")
         case tuple():
-            plain = [_plain(item) for item in value]
+            plain = [_to_data(item) for item in value]
         case _:
             plain = _fields(value)
     return plain

@@ -1,6 +1,6 @@
 """The events that a listener emits, each with a timestamp, protocol and VLAN.
 
-The class and field names also appear in the JSON output. ``at_s`` is in seconds since listening started.
+The field names also appear in the JSON output. ``at_s`` is in seconds since listening started.
 ``here`` is true for outgoing frames, which come from this host or from a guest behind the interface.
 """
 

@@ -17,7 +17,7 @@ from multicast_harness.net.wire.membership import Address, ControlFrame, Leave, 
 def faults(frame: Frame, message: ControlFrame) -> tuple[str, ...]:
     """Return why a switch, a router or a host may ignore a message; empty if it follows the RFCs."""
     found = []
-    if not message.router_alert and not _is_version_1_of_igmp(frame, message):
+    if not message.router_alert and not _is_igmpv1(frame, message):
         found.append("has no Router Alert option, so some switches ignore it")
     if message.hops != 1:
         name = "TTL" if frame.dialect is Dialect.IGMP else "hop limit"
@@ -29,17 +29,21 @@ def faults(frame: Frame, message: ControlFrame) -> tuple[str, ...]:
         found.append(
             f"is addressed to MAC address {frame.destination_mac.hex(':')}, which does not match {expected}"
         )
-    if frame.dialect is Dialect.MLD and not message.source.is_link_local and not _during_start(message):
+    if (
+        frame.dialect is Dialect.MLD
+        and not message.source.is_link_local
+        and not _is_report_without_address(message)
+    ):
         found.append(f"has the source address {message.source}, but MLD requires a link-local source")
     return tuple(found)
 
 
-def _is_version_1_of_igmp(frame: Frame, message: ControlFrame) -> bool:
+def _is_igmpv1(frame: Frame, message: ControlFrame) -> bool:
     """Return whether the message is IGMPv1, which has no Router Alert option (RFC 1112)."""
     return frame.dialect is Dialect.IGMP and getattr(message.message, "version", None) == 1
 
 
-def _during_start(message: ControlFrame) -> bool:
+def _is_report_without_address(message: ControlFrame) -> bool:
     """Return whether this is a report from :: by a host that has no address yet (RFC 3590 section 4)."""
     return message.source.is_unspecified and not isinstance(message.message, Query)
 

@@ -39,7 +39,7 @@ from multicast_harness.net.protocols.listening.summary import (
 from multicast_harness.net.wire.membership import Address
 
 _HERE = " (here)"
-_SHOWN_MOMENTS = 4
+_SHOWN_TIMES = 4
 _SHOWN_HOSTS = 8
 _SHOWN_LINES = 50
 """Maximum number of lines per summary section. The JSON output is complete."""
@@ -62,10 +62,10 @@ def vlan(vlans: Vlans) -> str:
 
 def event_line(event: Event) -> str:
     """Format an event as one line that starts with its timestamp."""
-    return f"{event.at_s:8.1f} s  {event.dialect.name:<4}  {_happened(event)}{vlan(event.vlans)}"
+    return f"{event.at_s:8.1f} s  {event.dialect.name:<4}  {_describe_event(event)}{vlan(event.vlans)}"
 
 
-def _happened(event: Event) -> str:
+def _describe_event(event: Event) -> str:
     match event:
         case QueryHeard():
             text = _query(event)
@@ -78,9 +78,9 @@ def _happened(event: Event) -> str:
             text = _report(event)
         case Left():
             where = _HERE if event.here else ""
-            text = f"{event.host}{where} leaves {event.group}{_wrong('the leave', event.faults)}"
+            text = f"{event.host}{where} leaves {event.group}{_fault_suffix('the leave', event.faults)}"
         case RanOut():
-            text = _ran_out(event)
+            text = _aged_out(event)
         case RouterHeard():
             text = f"PIM hello from router {event.router}: {_hold_time(event.hold_time_s)}"
         case DataBegan():
@@ -92,8 +92,8 @@ def _happened(event: Event) -> str:
     return text
 
 
-def _wrong(what: str, faults: tuple[str, ...]) -> str:
-    return f"; {what} {', '.join(faults)}" if faults else ""
+def _fault_suffix(subject: str, faults: tuple[str, ...]) -> str:
+    return f"; {subject} {', '.join(faults)}" if faults else ""
 
 
 def _query(event: QueryHeard) -> str:
@@ -101,9 +101,9 @@ def _query(event: QueryHeard) -> str:
     about = "general query" if query.group is None else f"query for {query.group}"
     if query.sources:
         about += f" and {len(query.sources)} sources"
-    says = f"v{query.version}, max response time {seconds(query.max_response_s)}"
+    details = f"v{query.version}, max response time {seconds(query.max_response_s)}"
     if query.robustness or query.query_interval_s:
-        says += f", QRV {query.robustness}, QQIC {seconds(query.query_interval_s)}"
+        details += f", QRV {query.robustness}, QQIC {seconds(query.query_interval_s)}"
     where = _HERE if event.here else f" ({event.mac.hex(':')})"
     late = "" if event.silence_s is None else f"; first general query in {seconds(event.silence_s)}"
     ignored = "" if event.heeded else "; hosts ignore this query"
@@ -112,8 +112,8 @@ def _query(event: QueryHeard) -> str:
         if event.source.is_unspecified
         else ""
     )
-    wrong = _wrong("the query", event.faults)
-    return f"{about} from {event.source}{where}: {says}{late}{zero}{wrong}{ignored}"
+    wrong = _fault_suffix("the query", event.faults)
+    return f"{about} from {event.source}{where}: {details}{late}{zero}{wrong}{ignored}"
 
 
 def _change(event: QuerierChanged) -> str:
@@ -127,12 +127,12 @@ def _change(event: QuerierChanged) -> str:
 def _report(event: Reported) -> str:
     where = _HERE if event.here else ""
     again = "is still" if event.again else "is"
-    only = "" if event.sources is None else f", only for sources {_some(event.sources)}"
-    wrong = _wrong("the report", event.faults)
+    only = "" if event.sources is None else f", only for sources {_abbreviated_list(event.sources)}"
+    wrong = _fault_suffix("the report", event.faults)
     return f"{event.host}{where} {again} a member of {event.group}{only} (v{event.version}){wrong}"
 
 
-def _ran_out(event: RanOut) -> str:
+def _aged_out(event: RanOut) -> str:
     why = "although there was a query" if event.asked else "and there was no query"
     return (
         f"the membership of {event.group} aged out: no report for {seconds(event.for_s)} (last report from "
@@ -148,7 +148,7 @@ def _data(event: DataBegan) -> str:
     return f"received data for {event.group}{port} from {event.source}{flooded}"
 
 
-def _some(things: tuple[Address, ...] | tuple[str, ...], shown: int = _SHOWN_HOSTS) -> str:
+def _abbreviated_list(things: tuple[Address, ...] | tuple[str, ...], shown: int = _SHOWN_HOSTS) -> str:
     rest = len(things) - shown
     more = f" and {rest} more" if rest > 0 else ""
     return ", ".join(map(str, things[:shown])) + more
@@ -171,11 +171,11 @@ def is_routine(event: Event) -> bool:
 def progress(listener: Listener, listened_s: float, left_s: float) -> str:
     """Format a one-line progress message."""
     queries, groups, streams = listener.so_far()
-    heard = ", ".join(
+    counts = ", ".join(
         f"{count} {name if count == 1 else f'{name[:-1]}ies' if name.endswith('y') else f'{name}s'}"
         for count, name in ((queries, "query"), (groups, "reported group"), (streams, "stream"))
     )
-    return f"listened for {listened_s:.0f} s, {max(left_s, 0):.0f} s left: {heard}"
+    return f"listened for {listened_s:.0f} s, {max(left_s, 0):.0f} s left: {counts}"
 
 
 def summary_lines(summary: Summary, where: str) -> tuple[str, ...]:
@@ -189,20 +189,24 @@ def _lines(summary: Summary) -> Iterator[str]:
     groups = [_group(group) for group in summary.groups if not of_the_link(group.group)]
     if local := len(summary.groups) - len(groups):
         groups.append(f"and {local} link-local group{'' if local == 1 else 's'}")
-    yield from _part("reported groups:", groups)
-    own = [] if summary.own is None else [_own(one, summary) for one in summary.own]
-    yield from _part("joined by this host:", own)
-    yield from _part("flooded, not joined by this host:", [_stream(one) for one in summary.flooded])
+    yield from _section("reported groups:", groups)
+    own = [] if summary.own is None else [_own_membership(membership, summary) for membership in summary.own]
+    yield from _section("joined by this host:", own)
+    yield from _section("flooded, not joined by this host:", [_stream(stream) for stream in summary.flooded])
     rest = [stream for stream in summary.streams if not stream.flooded]
-    yield from _part("data:", [_stream(stream) for stream in rest if stream.pruned])
-    yield from _part("data for link-local groups:", [_stream(one) for one in rest if not one.pruned])
-    yield from _part("PIM routers:", [_router(router) for router in summary.routers])
-    yield from _part("damaged:", [f"{_frames(one.count)}: {one.what}" for one in summary.damaged])
-    yield from _part("not in this summary:", [f"{_frames(one.count)} {one.what}" for one in summary.lacking])
-    yield from _part("note:", list(summary.notes))
+    yield from _section("data:", [_stream(stream) for stream in rest if stream.pruned])
+    yield from _section(
+        "data for link-local groups:", [_stream(stream) for stream in rest if not stream.pruned]
+    )
+    yield from _section("PIM routers:", [_router(router) for router in summary.routers])
+    yield from _section("damaged:", [f"{_frames(entry.count)}: {entry.what}" for entry in summary.damaged])
+    yield from _section(
+        "not in this summary:", [f"{_frames(entry.count)} {entry.what}" for entry in summary.lacking]
+    )
+    yield from _section("note:", list(summary.notes))
 
 
-def _part(title: str, lines: list[str]) -> Iterator[str]:
+def _section(title: str, lines: list[str]) -> Iterator[str]:
     if lines:
         yield title
         yield from (f"    {line}" for line in lines[:_SHOWN_LINES])
@@ -227,8 +231,8 @@ def _network(network: HeardNetwork, listened_s: float) -> Iterator[str]:
         yield f"{name}: no querier seen for {seconds(network.silent_s)} (last query at {last})"
     for querier in network.queriers:
         yield f"{name}: {_querier(querier)}"
-        yield from (f"    {line}" for line in _about(querier, network))
-    yield from (f"    {line}" for line in _contest(network))
+        yield from (f"    {line}" for line in _querier_details(querier, network))
+    yield from (f"    {line}" for line in _election_lines(network))
 
 
 def _querier(querier: HeardQuerier) -> str:
@@ -239,26 +243,26 @@ def _querier(querier: HeardQuerier) -> str:
         return f"querier {querier.address}{where} sent only group-specific queries ({dialect} {versions})"
     every = "" if querier.every_s is None else f", every {seconds(querier.every_s)}"
     queries = "a query" if querier.general == 1 else "queries"
-    sent = f"sent {queries} at {_moments(querier)}"
+    sent = f"sent {queries} at {_query_times(querier)}"
     return f"querier {querier.address}{where} {sent} ({dialect} {versions}{every})"
 
 
-def _moments(querier: HeardQuerier) -> str:
-    if querier.general <= _SHOWN_MOMENTS:
+def _query_times(querier: HeardQuerier) -> str:
+    if querier.general <= _SHOWN_TIMES:
         return ", ".join(moment(at_s) for at_s in querier.moments_s)
-    first = ", ".join(moment(at_s) for at_s in querier.moments_s[: _SHOWN_MOMENTS - 1])
+    first = ", ".join(moment(at_s) for at_s in querier.moments_s[: _SHOWN_TIMES - 1])
     return f"{first} ... {moment(querier.last_s or 0.0)}, {querier.general} times"
 
 
-def _about(querier: HeardQuerier, network: HeardNetwork) -> Iterator[str]:
-    says = [f"MAC {querier.mac.hex(':')}"]
+def _querier_details(querier: HeardQuerier, network: HeardNetwork) -> Iterator[str]:
+    details = [f"MAC {querier.mac.hex(':')}"]
     if querier.max_response_s is not None:
-        says.append(f"max response time {seconds(querier.max_response_s)}")
+        details.append(f"max response time {seconds(querier.max_response_s)}")
     if querier.robustness or querier.query_interval_s:
-        says.append(f"QRV {querier.robustness or 0}, QQIC {seconds(querier.query_interval_s or 0.0)}")
+        details.append(f"QRV {querier.robustness or 0}, QQIC {seconds(querier.query_interval_s or 0.0)}")
     if querier.specific:
-        says.append(f"{querier.specific} group-specific quer{'y' if querier.specific == 1 else 'ies'}")
-    yield ", ".join(says)
+        details.append(f"{querier.specific} group-specific quer{'y' if querier.specific == 1 else 'ies'}")
+    yield ", ".join(details)
     if querier.other_macs:
         others = f"{querier.other_macs} of this querier's queries came from other MAC addresses"
         yield f"{others}: do two devices use the same IP address?"
@@ -275,7 +279,7 @@ def _about(querier: HeardQuerier, network: HeardNetwork) -> Iterator[str]:
         yield f"its query {fault}"
 
 
-def _contest(network: HeardNetwork) -> Iterator[str]:
+def _election_lines(network: HeardNetwork) -> Iterator[str]:
     """Describe the election between several queriers (RFC 2236 section 7, RFC 9776 section 6.6.2)."""
     queriers = [querier for querier in network.queriers if querier.general]
     for querier in queriers:
@@ -289,28 +293,29 @@ def _contest(network: HeardNetwork) -> Iterator[str]:
             )
     versions = {querier.address: querier.versions for querier in queriers}
     if len(set(versions.values())) > 1:
-        each = ", ".join(f"{address} v{max(found)}" for address, found in versions.items())
-        yield f"the queriers use different versions: {each}"
+        listed = ", ".join(f"{address} v{max(found)}" for address, found in versions.items())
+        yield f"the queriers use different versions: {listed}"
 
 
 def _group(group: Group) -> str:
-    hosts = _some(tuple(_host(host) for host in group.hosts))
+    hosts = _abbreviated_list(tuple(_host(host) for host in group.hosts))
     ended = "" if group.ran_out_s is None else f"; aged out at {moment(group.ran_out_s)}"
     return f"{group.group}{vlan(group.vlans)}: {hosts}{ended}"
 
 
 def _host(host: ReportingHost) -> str:
     where = ", here" if host.here else ""
-    only = "" if host.sources is None else f", only for sources {_some(host.sources)}"
+    only = "" if host.sources is None else f", only for sources {_abbreviated_list(host.sources)}"
     left = "" if host.left_s is None else f", left at {moment(host.left_s)}"
-    return f"{host.address} (v{host.version}{where}{only}, last at {moment(host.last_s)}{left}){_bad(host)}"
+    details = f"v{host.version}{where}{only}, last at {moment(host.last_s)}{left}"
+    return f"{host.address} ({details}){_report_faults(host)}"
 
 
-def _bad(host: ReportingHost) -> str:
+def _report_faults(host: ReportingHost) -> str:
     return f" whose report {', '.join(host.faults)}" if host.faults else ""
 
 
-def _own(own: OwnMembership, summary: Summary) -> str:
+def _own_membership(own: OwnMembership, summary: Summary) -> str:
     if own.reports:
         times = "once" if own.reports == 1 else f"{own.reports} times"
         return f"{own.group}: reported {times}, last at {moment(own.last_s or 0.0)}"
@@ -322,7 +327,9 @@ def _own(own: OwnMembership, summary: Summary) -> str:
         for querier in network.queriers
         if querier.general
     ]
-    due = any(one.moments_s[0] + (one.max_response_s or 0.0) < summary.listened_s for one in queriers)
+    due = any(
+        querier.moments_s[0] + (querier.max_response_s or 0.0) < summary.listened_s for querier in queriers
+    )
     why = (
         "although there was a query"
         if due

@@ -22,7 +22,7 @@ Vlans = tuple[int, ...]
 PROTOCOL_UDP = 17
 _FRAGMENT_OFFSET = 0x1FFF
 _PORTS = struct.Struct("!HH")
-_OF_OPTIONS_OR_ICMP = (0, ipv6.PROTOCOL_ICMPV6)
+_HOP_BY_HOP_OR_ICMPV6 = (0, ipv6.PROTOCOL_ICMPV6)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -67,7 +67,7 @@ def read(frame: bytes) -> Frame | None:
         return None
     packet = plain[ethernet.HEADER.size :]
     try:
-        content = _of_ipv4(plain, packet) if dialect is Dialect.IGMP else _of_ipv6(plain, packet)
+        content = _parse_ipv4(plain, packet) if dialect is Dialect.IGMP else _parse_ipv6(plain, packet)
     except UnknownType:
         return None
     except Malformed as error:
@@ -84,7 +84,7 @@ def read(frame: bytes) -> Frame | None:
     )
 
 
-def _of_ipv4(frame: bytes, packet: bytes) -> Content | None:
+def _parse_ipv4(frame: bytes, packet: bytes) -> Content | None:
     if len(packet) < ipv4.HEADER.size:
         return None
     first, _, _, _, fragment, _, protocol, _, source, destination = ipv4.HEADER.unpack_from(packet)
@@ -104,14 +104,14 @@ def _of_ipv4(frame: bytes, packet: bytes) -> Content | None:
     )
 
 
-def _of_ipv6(frame: bytes, packet: bytes) -> Content | None:
+def _parse_ipv6(frame: bytes, packet: bytes) -> Content | None:
     if len(packet) < ipv6.HEADER.size:
         return None
     first, _, protocol, _, source, destination = ipv6.HEADER.unpack_from(packet)
     group = _address_of(destination)
     if first >> 28 != 6:
         return None
-    if protocol in _OF_OPTIONS_OR_ICMP:
+    if protocol in _HOP_BY_HOP_OR_ICMPV6:
         return mld.parse_mld_frame(frame) if group.is_multicast else None
     if protocol == pim.PROTOCOL_PIM:
         return pim.parse_hello(frame)

@@ -33,11 +33,11 @@ V = TypeVar("V")
 class Table(Generic[K, V]):
     """A dictionary with a maximum size. ``refused`` counts the rejected insertions."""
 
-    __slots__ = ("_items", "_most", "refused")
+    __slots__ = ("_capacity", "_items", "refused")
 
     def __init__(self, most: int) -> None:
         self._items: dict[K, V] = {}
-        self._most = most
+        self._capacity = most
         self.refused = 0
 
     def __len__(self) -> int:
@@ -57,7 +57,7 @@ class Table(Generic[K, V]):
         """
         found = self._items.get(key)
         if found is None:
-            if len(self._items) >= self._most:
+            if len(self._items) >= self._capacity:
                 self.refused += 1
                 return None
             found = self._items[key] = make()

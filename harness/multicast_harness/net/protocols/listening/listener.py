@@ -59,7 +59,7 @@ class Listener:
         groups: Iterable[Address] = (),
         protocols: tuple[Dialect, ...] = EVERY_PROTOCOL,
     ) -> None:
-        self._narrow = frozenset(groups)
+        self._group_filter = frozenset(groups)
         self._protocols = protocols
         self._now = 0.0
         self._knows_own = own is not None
@@ -68,11 +68,11 @@ class Listener:
         self._networks: Table[tuple[Dialect, Vlans], Queriers] = Table(MOST_NETWORKS)
         for dialect in protocols:
             self._network(dialect, ())
-        self._members = Members(self._wants)
+        self._members = Members(self._is_tracked)
         self._streams = Streams()
         self._routers: Table[tuple[Vlans, Address], _PimRouter] = Table(MOST_ROUTERS)
-        self._damage: dict[str, int] = {}
-        self._other_damage = 0
+        self._malformed_counts: dict[str, int] = {}
+        self._other_malformed = 0
         self._next_s = 0.0
         """The earliest deadline, cached because data packets are frequent and never change it."""
 
@@ -86,45 +86,45 @@ class Listener:
     def set_own(self, groups: Iterable[Address]) -> None:
         """Add the groups that this host has now joined. Previously joined groups still count as joined."""
         for group in groups:
-            if self._wants(group):
+            if self._is_tracked(group):
                 self._own[group] = None
 
     def hear(self, frame: bytes, at_s: float, *, here: bool = False) -> list[Event]:
         """Process a frame. ``here`` is true if the frame is outgoing."""
-        told = self.tick(at_s) if at_s >= self._next_s else []
+        events = self.tick(at_s) if at_s >= self._next_s else []
         self._now = max(self._now, at_s)
         found = read(frame)
         if found is None or found.dialect not in self._protocols:
-            return told
+            return events
         content = found.content
         match content:
             case ControlFrame(message=Query() as query):
-                if query.group is None or self._wants(query.group):
+                if query.group is None or self._is_tracked(query.group):
                     network = self._network(found.dialect, found.vlans)
                     if network is not None:
-                        told += network.hear(found, content, query, self._now, here)
+                        events += network.hear(found, content, query, self._now, here)
             case ControlFrame():
-                told += self._report(found, content, here)
+                events += self._report(found, content, here)
             case Hello():
-                told += self._hello(found, content)
+                events += self._hello(found, content)
             case Datagram():
-                if self._wants(content.group):
-                    told += self._streams.hear(found, content, self._now, here, self._asks)
+                if self._is_tracked(content.group):
+                    events += self._streams.hear(found, content, self._now, here, self._is_joined)
             case Damaged():
-                told += self._damaged(found, content)
+                events += self._record_malformed(found, content)
         if isinstance(content, ControlFrame):
-            self._look_ahead()
-        return told
+            self._cache_next_deadline()
+        return events
 
     def tick(self, now: float) -> list[Event]:
         """Advance the time and return the timeout events in chronological order."""
         self._now = max(self._now, now)
-        told: list[Event] = []
+        events: list[Event] = []
         for network in self._networks.values():
-            told += network.tick(self._now)
-        told += self._members.tick(self._now, self._last_query_s)
-        self._look_ahead()
-        return sorted(told, key=lambda event: event.at_s)
+            events += network.tick(self._now)
+        events += self._members.tick(self._now, self._last_query_s)
+        self._cache_next_deadline()
+        return sorted(events, key=lambda event: event.at_s)
 
     def next_deadline(self) -> float | None:
         """Return the time at which ``tick`` next has work to do, unless a frame changes that."""
@@ -147,33 +147,34 @@ class Listener:
         return Summary(
             listened_s=self._now,
             networks=tuple(
-                self._summed(dialect, vlans, network) for (dialect, vlans), network in self._networks.items()
+                self._summarise_network(dialect, vlans, network)
+                for (dialect, vlans), network in self._networks.items()
             ),
             groups=self._members.groups(),
-            streams=self._streams.streams(self._members.ever_reported, self._asks),
+            streams=self._streams.streams(self._members.ever_reported, self._is_joined),
             routers=tuple(
                 HeardRouter(vlans=vlans, router=address, hellos=router.hellos, hold_time_s=router.hold_time_s)
                 for (vlans, address), router in self._routers.items()
             ),
             own=self._own_memberships(),
-            damaged=tuple(Lacking(count=count, what=why) for why, count in self._damage.items()),
-            lacking=(*lost, *self._lacking()),
+            damaged=tuple(Lacking(count=count, what=why) for why, count in self._malformed_counts.items()),
+            lacking=(*lost, *self._overflow_counts()),
             notes=tuple(notes),
         )
 
     # --- helpers --------------------------------------------------------------------------------------------
 
-    def _look_ahead(self) -> None:
+    def _cache_next_deadline(self) -> None:
         due_s = self.next_deadline()
         self._next_s = math.inf if due_s is None else due_s
 
-    def _wants(self, group: Address) -> bool:
-        return not self._narrow or group in self._narrow
+    def _is_tracked(self, group: Address) -> bool:
+        return not self._group_filter or group in self._group_filter
 
     def _network(self, dialect: Dialect, vlans: Vlans) -> Queriers | None:
         return self._networks.get_or_make((dialect, vlans), lambda: Queriers(dialect, vlans, self._now))
 
-    def _asks(self, vlans: Vlans, group: Address) -> bool | None:
+    def _is_joined(self, vlans: Vlans, group: Address) -> bool | None:
         """Return whether the kernel joined the group or an outgoing report, often a guest's, named it."""
         if group in self._own or self._members.asked_here(vlans, group):
             return True
@@ -203,14 +204,14 @@ class Listener:
         )
         return [event]
 
-    def _damaged(self, frame: Frame, damaged: Damaged) -> list[Event]:
-        if damaged.why in self._damage:
-            self._damage[damaged.why] += 1
+    def _record_malformed(self, frame: Frame, damaged: Damaged) -> list[Event]:
+        if damaged.why in self._malformed_counts:
+            self._malformed_counts[damaged.why] += 1
             return []
-        if len(self._damage) >= MOST_KINDS_OF_DAMAGE:
-            self._other_damage += 1
+        if len(self._malformed_counts) >= MOST_KINDS_OF_DAMAGE:
+            self._other_malformed += 1
             return []
-        self._damage[damaged.why] = 1
+        self._malformed_counts[damaged.why] = 1
         event = DamagedHeard(
             at_s=self._now, dialect=frame.dialect, vlans=frame.vlans, why=damaged.why, mac=frame.source_mac
         )
@@ -220,7 +221,7 @@ class Listener:
         network = self._networks.get((dialect, vlans))
         return None if network is None else network.last_s
 
-    def _summed(self, dialect: Dialect, vlans: Vlans, network: Queriers) -> HeardNetwork:
+    def _summarise_network(self, dialect: Dialect, vlans: Vlans, network: Queriers) -> HeardNetwork:
         return HeardNetwork(
             dialect=dialect,
             vlans=vlans,
@@ -242,7 +243,7 @@ class Listener:
                 found.append(OwnMembership(group=group, reports=reports, last_s=last_s))
         return tuple(found)
 
-    def _lacking(self) -> tuple[Lacking, ...]:
+    def _overflow_counts(self) -> tuple[Lacking, ...]:
         queries = sum(network.refused for network in self._networks.values())
         counts = (
             (self._networks.refused, "ignored because the limit on tracked VLANs was reached"),
@@ -257,8 +258,8 @@ class Listener:
                 "with PIM hellos ignored because the limit on tracked routers was reached",
             ),
             (
-                self._other_damage,
+                self._other_malformed,
                 "with errors not listed because the limit on distinct error types was reached",
             ),
         )
-        return tuple(Lacking(count=count, what=what) for count, what in counts if count)
+        return tuple(Lacking(count=count, what=description) for count, description in counts if count)

@@ -76,7 +76,7 @@ class Members:
     def __init__(self, wanted: Callable[[Address], bool]) -> None:
         self._wanted = wanted
         self._groups: Table[Key, _Group] = Table(MOST_GROUPS)
-        self._ends: Deadlines[Key] = Deadlines()
+        self._expiries: Deadlines[Key] = Deadlines()
         self._hosts = 0
         self._refused_hosts = 0
 
@@ -92,30 +92,32 @@ class Members:
         self, frame: Frame, message: ControlFrame, now: float, here: bool, membership_s: float
     ) -> list[Event]:
         """Process a report or leave. ``membership_s`` is the membership interval of its network."""
-        said = _Said(frame=frame, host=message.source, now=now, here=here, faults=faults(frame, message))
-        told: list[Event] = []
-        for group, version, record in _parts(message.message):
+        context = _MessageContext(
+            frame=frame, host=message.source, now=now, here=here, faults=faults(frame, message)
+        )
+        events: list[Event] = []
+        for group, version, record in _group_entries(message.message):
             if group.is_multicast and self._wanted(group):
-                told += self._take(said, group, version, record)
+                events += self._process_group(context, group, version, record)
                 key = frame.vlans, group
                 found = self._groups.get(key)
                 if found is not None and found.members:
-                    self._ends.set(key, now + membership_s)
+                    self._expiries.set(key, now + membership_s)
                 else:
-                    self._ends.discard(key)
-        return told
+                    self._expiries.discard(key)
+        return events
 
     def tick(self, now: float, asked_since: Callable[[Dialect, Vlans], float | None]) -> list[Event]:
         """Expire groups that were not refreshed. ``asked_since`` returns a network's last query time."""
-        told: list[Event] = []
-        while (due_s := self._ends.next()) is not None and due_s <= now:
-            for key in self._ends.pop_due(due_s):
+        events: list[Event] = []
+        while (due_s := self._expiries.next()) is not None and due_s <= now:
+            for key in self._expiries.pop_due(due_s):
                 group = self._groups.get(key)
                 if group is None or group.last_host is None:
                     continue
                 group.ran_out_s = due_s
                 last_query_s = asked_since(group.dialect, key[0])
-                told.append(
+                events.append(
                     RanOut(
                         at_s=due_s,
                         dialect=group.dialect,
@@ -127,11 +129,11 @@ class Members:
                         asked=last_query_s is not None and last_query_s > group.last_s,
                     )
                 )
-        return told
+        return events
 
     def next_deadline(self) -> float | None:
         """Return the time at which the next group expires."""
-        return self._ends.next()
+        return self._expiries.next()
 
     def ever_reported(self, vlans: Vlans, group: Address) -> bool:
         """Return whether any host has reported the group, even if it has since left."""
@@ -160,7 +162,7 @@ class Members:
                 dialect=found.dialect,
                 vlans=vlans,
                 group=group,
-                hosts=tuple(_summed(address, member) for address, member in found.hosts.items()),
+                hosts=tuple(_summarise_host(address, member) for address, member in found.hosts.items()),
                 ran_out_s=found.ran_out_s,
             )
             for (vlans, group), found in self._groups.items()
@@ -168,74 +170,80 @@ class Members:
 
     # --- helpers --------------------------------------------------------------------------------------------
 
-    def _take(self, said: _Said, group: Address, version: int, record: GroupRecord | None) -> list[Event]:
+    def _process_group(
+        self, context: _MessageContext, group: Address, version: int, record: GroupRecord | None
+    ) -> list[Event]:
         """Process one host's report for one group. ``version`` is 0 for a leave."""
-        key = said.frame.vlans, group
+        key = context.frame.vlans, group
         found = self._groups.get(key)
-        known = None if found is None else found.hosts.get(said.host)
+        known = None if found is None else found.hosts.get(context.host)
         before = _NOTHING if known is None or known.left_s is not None else known.sources
-        after = _wish(before, version, record)
+        after = _sources_after(before, version, record)
         if after is not None and not after:
-            return self._leave(said, group, found, known)
+            return self._leave(context, group, found, known)
         again = before == after and known is not None and known.version == version
-        found = self._groups.get_or_make(key, lambda: _Group(dialect=said.frame.dialect))
+        found = self._groups.get_or_make(key, lambda: _Group(dialect=context.frame.dialect))
         if found is not None:
-            self._join(said, found, known, version, after)
+            self._join(context, found, known, version, after)
         event = Reported(
-            at_s=said.now,
-            dialect=said.frame.dialect,
-            vlans=said.frame.vlans,
+            at_s=context.now,
+            dialect=context.frame.dialect,
+            vlans=context.frame.vlans,
             group=group,
-            host=said.host,
+            host=context.host,
             version=version,
             sources=None if after is None else tuple(sorted(after, key=int)),
-            here=said.here,
+            here=context.here,
             again=again,
-            faults=said.faults,
+            faults=context.faults,
         )
         return [event]
 
-    def _join(self, said: _Said, found: _Group, known: _Member | None, version: int, wish: _Sources) -> None:
-        found.asked_here = found.asked_here or said.here
-        found.last_s, found.last_host, found.ran_out_s = said.now, said.host, None
+    def _join(
+        self, context: _MessageContext, found: _Group, known: _Member | None, version: int, wanted: _Sources
+    ) -> None:
+        found.asked_here = found.asked_here or context.here
+        found.last_s, found.last_host, found.ran_out_s = context.now, context.host, None
         if known is None:
             if self._hosts >= MOST_HOSTS:
                 self._refused_hosts += 1
                 return
             self._hosts += 1
-            known = _Member(version=version, here=said.here, first_s=said.now, last_s=said.now)
-            found.hosts[said.host] = known
+            known = _Member(version=version, here=context.here, first_s=context.now, last_s=context.now)
+            found.hosts[context.host] = known
             found.members += 1
         elif known.left_s is not None:
             found.members += 1
-        known.version, known.last_s, known.sources, known.left_s = version, said.now, wish, None
+        known.version, known.last_s, known.sources, known.left_s = version, context.now, wanted, None
         known.reports += 1
-        for fault in said.faults:
+        for fault in context.faults:
             if fault not in known.faults and len(known.faults) < MOST_MOMENTS:
                 known.faults.append(fault)
 
     @staticmethod
-    def _leave(said: _Said, group: Address, found: _Group | None, known: _Member | None) -> list[Event]:
+    def _leave(
+        context: _MessageContext, group: Address, found: _Group | None, known: _Member | None
+    ) -> list[Event]:
         """Process a leave. Unknown hosts also produce an event, as they may have joined earlier."""
         if found is not None and known is not None:
             if known.left_s is not None:
                 return []
-            known.left_s = said.now
+            known.left_s = context.now
             found.members -= 1
         event = Left(
-            at_s=said.now,
-            dialect=said.frame.dialect,
-            vlans=said.frame.vlans,
+            at_s=context.now,
+            dialect=context.frame.dialect,
+            vlans=context.frame.vlans,
             group=group,
-            host=said.host,
-            here=said.here,
-            faults=said.faults,
+            host=context.host,
+            here=context.here,
+            faults=context.faults,
         )
         return [event]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Said:
+class _MessageContext:
     """The context of a report or leave: its frame, sender, time and defects."""
 
     frame: Frame
@@ -245,7 +253,7 @@ class _Said:
     faults: tuple[str, ...]
 
 
-def _parts(message: Message) -> Iterator[tuple[Address, int, GroupRecord | None]]:
+def _group_entries(message: Message) -> Iterator[tuple[Address, int, GroupRecord | None]]:
     """Yield (group, version, record) for each group in a message. The version is 0 for a leave."""
     match message:
         case Report():
@@ -261,7 +269,7 @@ def _parts(message: Message) -> Iterator[tuple[Address, int, GroupRecord | None]
             assert_never(message)
 
 
-def _wish(before: _Sources, version: int, record: GroupRecord | None) -> _Sources:
+def _sources_after(before: _Sources, version: int, record: GroupRecord | None) -> _Sources:
     """Return the sources that a host wants after a message. ``before`` is empty for a non-member."""
     if record is None:
         return None if version else _NOTHING
@@ -279,7 +287,7 @@ def _wish(before: _Sources, version: int, record: GroupRecord | None) -> _Source
             assert_never(record.type)
 
 
-def _summed(address: Address, member: _Member) -> ReportingHost:
+def _summarise_host(address: Address, member: _Member) -> ReportingHost:
     return ReportingHost(
         address=address,
         version=member.version,

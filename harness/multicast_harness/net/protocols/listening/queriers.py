@@ -22,7 +22,7 @@ from multicast_harness.net.wire.membership import Address, ControlFrame, Query
 
 QUERY_INTERVAL_S, ROBUSTNESS, MAX_RESPONSE_S = 125.0, 2, 10.0
 """RFC 9776 sections 8.1 to 8.3."""
-_MOST_GAPS = 1024
+_MAX_GAPS = 1024
 
 
 @dataclass(slots=True, kw_only=True)
@@ -37,7 +37,7 @@ class _Querier:
     last_general_s: float | None = None
     moments_s: list[float] = field(default_factory=list)
     gaps_s: list[float] = field(default_factory=list)
-    said: Query | None = None
+    last_query: Query | None = None
     other_macs: int = 0
     queries_after_losing: int = 0
     faults: list[str] = field(default_factory=list)
@@ -57,7 +57,7 @@ class Queriers:
         self._election = Election(interval_s=self.other_querier_s, zero_address_wins=False)
         self._began_s = began_s
         self._last_s: float | None = None
-        self._missed_at_s: float | None = began_s + self.other_querier_s
+        self._timeout_at_s: float | None = began_s + self.other_querier_s
         self._longest_silence_s = 0.0
         self.general = 0
 
@@ -89,7 +89,7 @@ class Queriers:
             message.source, lambda: _Querier(mac=frame.source_mac, here=here)
         )
         if querier is not None:
-            self._note(querier, frame, query, wrong, now)
+            self._record_query(querier, frame, query, wrong, now)
         silence_s = None
         if heeded and query.group is None:
             silence_s = self._general(query, now)
@@ -113,17 +113,17 @@ class Queriers:
         """Time out silent queriers. Each event carries the time at which its timeout occurred."""
         events: list[Event] = []
         while (due_s := self.next_deadline()) is not None and due_s <= now:
-            events += self._silent(due_s)
+            events += self._time_out(due_s)
         return events
 
     def next_deadline(self) -> float | None:
         """Return the time of the next querier timeout."""
-        moments = (self._missed_at_s, self._election.next_deadline())
+        moments = (self._timeout_at_s, self._election.next_deadline())
         return earliest(*moments)
 
     def queriers(self) -> tuple[HeardQuerier, ...]:
         """Return all observed queriers in the order of their first queries."""
-        return tuple(self._summed(address, querier) for address, querier in self._queriers.items())
+        return tuple(self._summarise_querier(address, querier) for address, querier in self._queriers.items())
 
     def longest_silence_s(self, now: float) -> float:
         """Return the longest period without a query, including before the first and since the last."""
@@ -131,10 +131,10 @@ class Queriers:
 
     # --- helpers --------------------------------------------------------------------------------------------
 
-    def _silent(self, due_s: float) -> list[Event]:
+    def _time_out(self, due_s: float) -> list[Event]:
         events: list[Event] = []
-        if self._missed_at_s is not None and self._missed_at_s <= due_s:
-            self._missed_at_s = None
+        if self._timeout_at_s is not None and self._timeout_at_s <= due_s:
+            self._timeout_at_s = None
             events.append(
                 NobodyAsks(
                     at_s=due_s,
@@ -144,15 +144,15 @@ class Queriers:
                     last_s=self._last_s,
                 )
             )
-        before = self._believed
+        before = self._elected
         self._election.expire(due_s)
         return events + self._changed(before, due_s, "its queries stopped and the querier timeout expired")
 
     @property
-    def _believed(self) -> Address | None:
+    def _elected(self) -> Address | None:
         return None if self._election.believed is None else self._election.believed.address
 
-    def _note(
+    def _record_query(
         self, querier: _Querier, frame: Frame, query: Query, wrong: tuple[str, ...], now: float
     ) -> None:
         if query.version not in querier.versions:
@@ -164,10 +164,10 @@ class Queriers:
         if query.group is not None:
             querier.specific += 1
             return
-        if querier.last_general_s is not None and len(querier.gaps_s) < _MOST_GAPS:
+        if querier.last_general_s is not None and len(querier.gaps_s) < _MAX_GAPS:
             querier.gaps_s.append(now - querier.last_general_s)
         querier.general += 1
-        querier.said = query
+        querier.last_query = query
         querier.last_general_s = now
         if len(querier.moments_s) < MOST_MOMENTS:
             querier.moments_s.append(now)
@@ -177,24 +177,24 @@ class Queriers:
         self.general += 1
         gap_s = now - (self._began_s if self._last_s is None else self._last_s)
         self._longest_silence_s = max(self._longest_silence_s, gap_s)
-        silence_s = gap_s if self._missed_at_s is None else None
+        silence_s = gap_s if self._timeout_at_s is None else None
         self._robustness = query.robustness or ROBUSTNESS
         self._query_interval_s = query.query_interval_s or QUERY_INTERVAL_S
         self._max_response_s = query.max_response_s
         self._election.interval_s = self.other_querier_s
         self._last_s = now
-        self._missed_at_s = now + self.other_querier_s
+        self._timeout_at_s = now + self.other_querier_s
         return silence_s
 
     def _elect(self, source: Address, querier: _Querier | None, now: float) -> list[Event]:
-        before = self._believed
+        before = self._elected
         if querier is not None and before is not None and not self._election.accepts(source, now):
             querier.queries_after_losing += 1
         self._election.hear(source, "", now)
         return self._changed(before, now, f"a query was received from {source}")
 
     def _changed(self, before: Address | None, now: float, why: str) -> list[Event]:
-        after = self._believed
+        after = self._elected
         if before == after:
             return []
         change = QuerierChanged(
@@ -202,7 +202,7 @@ class Queriers:
         )
         return [change]
 
-    def _summed(self, address: Address, querier: _Querier) -> HeardQuerier:
+    def _summarise_querier(self, address: Address, querier: _Querier) -> HeardQuerier:
         gaps = sorted(querier.gaps_s)
         return HeardQuerier(
             address=address,
@@ -215,10 +215,10 @@ class Queriers:
             last_s=querier.last_general_s,
             every_s=gaps[len(gaps) // 2] if gaps else None,
             longest_gap_s=gaps[-1] if gaps else None,
-            max_response_s=None if querier.said is None else querier.said.max_response_s,
-            robustness=(querier.said.robustness or None) if querier.said else None,
-            query_interval_s=(querier.said.query_interval_s or None) if querier.said else None,
-            wins=address == self._believed,
+            max_response_s=None if querier.last_query is None else querier.last_query.max_response_s,
+            robustness=(querier.last_query.robustness or None) if querier.last_query else None,
+            query_interval_s=(querier.last_query.query_interval_s or None) if querier.last_query else None,
+            wins=address == self._elected,
             asked_after_losing=querier.queries_after_losing,
             other_macs=querier.other_macs,
             faults=tuple(querier.faults),

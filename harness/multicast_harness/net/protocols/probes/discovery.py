@@ -52,7 +52,7 @@ class Discovery:
         self._config = config
         self._group = Endpoint(address=config.group, port=config.port)
         self._start_s = 0.0
-        self._asked = 0
+        self._requests_sent = 0
         self._answers = dict.fromkeys(config.peers, 0)
         self._ended = False
 
@@ -86,20 +86,20 @@ class Discovery:
         except Malformed:
             return []
         cast = Cast.UNICAST if message.is_answer else Cast.MULTICAST
-        heard = Answered(peer=peer, cast=cast, sequence=message.number, size=len(datagram.payload))
+        answered = Answered(peer=peer, cast=cast, sequence=message.number, size=len(datagram.payload))
         if message.is_answer:
             self._answers[peer] += 1
-            return [heard]
+            return [answered]
         answer = pack(Finding(is_answer=True, number=message.number), self._config.size)
-        return [heard, Transmit(payload=answer, to=datagram.sender)]
+        return [answered, Transmit(payload=answer, to=datagram.sender)]
 
     def tick(self, now: float) -> Iterable[Effect]:
         """Send the next request if it is due."""
         due_s = self.next_deadline()
         if due_s is None or now < due_s:
             return []
-        number = self._config.first + self._asked
-        self._asked += 1
+        number = self._config.first + self._requests_sent
+        self._requests_sent += 1
         question = pack(Finding(is_answer=False, number=number), self._config.size)
         return [
             Transmit(payload=question, to=self._group),
@@ -108,9 +108,9 @@ class Discovery:
 
     def next_deadline(self) -> float | None:
         """Return the time at which the next request is due, or None after the last one."""
-        if self._ended or self._asked == self._config.count:
+        if self._ended or self._requests_sent == self._config.count:
             return None
-        return self._start_s + self._asked * self._config.period_s
+        return self._start_s + self._requests_sent * self._config.period_s
 
     def refused(self, error: int, now: float) -> Iterable[Effect]:
         """Ignore a send error. The datagram is treated as lost."""
@@ -121,7 +121,7 @@ class Discovery:
         """Report the number of requests that each peer answered."""
         del now
         return [
-            Figures(peer=peer, cast=Cast.UNICAST, sent=self._asked, received=answers)
+            Figures(peer=peer, cast=Cast.UNICAST, sent=self._requests_sent, received=answers)
             for peer, answers in self._answers.items()
         ]
 

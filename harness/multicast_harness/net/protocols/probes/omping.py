@@ -55,25 +55,25 @@ from multicast_harness.net.wire.omping import Message, MessageType, Option, Pref
 
 __all__ = ["Omping", "OmpingConfig", "OmpingRole", "Peer", "TransportMethod"]
 
-_GREETS_EVERY_S = 1.001
+_INIT_INTERVAL_S = 1.001
 """omping waits more than 1000 ms, and a peer ignores an init within 1000 ms of the previous one."""
-_AT_ONCE_S = 0.001
-_LEAST_BETWEEN_S = 0.0001
+_ZERO_PERIOD_TIMEOUT_S = 0.001
+_MIN_INTERVAL_S = 0.0001
 """The minimum query interval.
 
 With a period of 0, the next query follows the answer or is sent after 1 ms. On links without delay the answer
 arrives instantly, so time would otherwise never advance.
 """
-_LATEST_PERIODS = 3
+_MAX_OVERDUE_QUERIES = 3
 """The number of overdue queries sent at once after a scheduling delay. omping accepts bursts of five."""
 _ROUNDING = 1e-6
-_FEW = 16
+_MAX_SIMULTANEOUS_PEERS = 16
 """Up to this many peers are queried at once.
 
 Queries to more peers are spread over half a period, so that a mesh of hundreds does not overflow socket
 buffers. The other half is left for the answers.
 """
-_LONGEST_SESSION_BYTES = 64
+_MAX_SESSION_BYTES = 64
 
 
 class _Phase(Enum):
@@ -92,15 +92,17 @@ class Omping:
 
     def __init__(self, config: OmpingConfig, chance: random.Random) -> None:
         self._config = config
-        self._chance = chance
-        self._period_s = config.period_s or _AT_ONCE_S
+        self._rng = chance
+        self._period_s = config.period_s or _ZERO_PERIOD_TIMEOUT_S
         peers = len(config.peers)
-        self._apart_s = self._period_s / 2 / peers if peers > _FEW and config.period_s else 0.0
-        self._asks_only = config.role is OmpingRole.CLIENT
+        self._stagger_s = (
+            self._period_s / 2 / peers if peers > _MAX_SIMULTANEOUS_PEERS and config.period_s else 0.0
+        )
+        self._client_only = config.role is OmpingRole.CLIENT
         self._group = config.answers_to
         self._to_all = Cast.BROADCAST if config.mode is TransportMethod.IPBC else Cast.MULTICAST
         self._id_start = (config.pid & 0xFFFFFFFF).to_bytes(4, "little") + config.local.packed
-        self._mine = omping.beginning_of_answers(self._id_start)
+        self._answer_prefix = omping.beginning_of_answers(self._id_start)
         self._remotes = tuple(
             Remote(number, peer, config, casts=(Cast.UNICAST, self._to_all))
             for number, peer in enumerate(config.peers)
@@ -115,9 +117,9 @@ class Omping:
         self._phase = _Phase.RUNNING
         self._started_s = 0.0
         self._ends_at_s = math.inf
-        self._agenda: list[tuple[float, int]] = []
+        self._schedule_heap: list[tuple[float, int]] = []
         self._due_s = math.inf
-        self._refusals = set[int]()
+        self._reported_errors = set[int]()
 
     # --- Program --------------------------------------------------------------------------------------------
 
@@ -128,13 +130,13 @@ class Omping:
         return SocketsWanted(
             version=config.local.version,
             local=config.local,
-            port=0 if self._asks_only else config.port,
+            port=0 if self._client_only else config.port,
             group=None if config.role is OmpingRole.VERSIONS else self._group,
-            group_port=None if self._asks_only else config.port,
+            group_port=None if self._client_only else config.port,
             hops=config.hops,
             loop=config.is_alone,
             broadcast=config.mode is TransportMethod.IPBC,
-            group_beginning=self._mine,
+            group_beginning=self._answer_prefix,
             buffer=config.buffer,
         )
 
@@ -158,7 +160,7 @@ class Omping:
     def receive(self, datagram: Incoming, now: float) -> list[Effect] | tuple[Effect, ...]:
         """Process a received datagram."""
         data = datagram.payload
-        if self._phase is _Phase.OVER or (datagram.by_group and not data.startswith(self._mine)):
+        if self._phase is _Phase.OVER or (datagram.by_group and not data.startswith(self._answer_prefix)):
             return ()
         remote = self._by_address.get(int(datagram.sender.address))
         if datagram.by_group:
@@ -167,7 +169,7 @@ class Omping:
             return ()
         if remote is not None:
             return self._from_peer(remote, datagram, now)
-        return () if self._asks_only else self._server.take_from_stranger(datagram, now)
+        return () if self._client_only else self._server.take_from_stranger(datagram, now)
 
     def _from_peer(self, remote: Remote, datagram: Incoming, now: float) -> list[Effect] | tuple[Effect, ...]:
         data = datagram.payload
@@ -177,7 +179,7 @@ class Omping:
                 return self._take_answer(remote, datagram, Cast.UNICAST, now)
             case MessageType.RESPONSE:
                 return self._take_response(remote, data, now)
-            case MessageType.QUERY | MessageType.INIT if not self._asks_only:
+            case MessageType.QUERY | MessageType.INIT if not self._client_only:
                 return self._server.take(remote, datagram, now, self._stamp_us(now))
             case _:
                 return ()
@@ -185,9 +187,9 @@ class Omping:
     def refused(self, error: int, now: float) -> tuple[Effect, ...]:
         """Print each distinct send error once, and continue."""
         del now
-        if error in self._refusals or self._phase is _Phase.OVER:
+        if error in self._reported_errors or self._phase is _Phase.OVER:
             return ()
-        self._refusals.add(error)
+        self._reported_errors.add(error)
         hint = " (blocked by a firewall rule on this host?)" if error == errno.EPERM else ""
         return (Say(text=f"omping: Send message error: {linux_error(error)[1]}{hint}", error=True),)
 
@@ -202,8 +204,8 @@ class Omping:
         if now >= self._ends_at_s:
             return self._finish(now)
         effects: list[Effect] = []
-        while self._agenda and self._agenda[0][0] <= now:
-            due_s, number = heapq.heappop(self._agenda)
+        while self._schedule_heap and self._schedule_heap[0][0] <= now:
+            due_s, number = heapq.heappop(self._schedule_heap)
             remote = self._remotes[number]
             if remote.due_s != due_s:  # it has been rescheduled
                 continue
@@ -237,15 +239,15 @@ class Omping:
 
     def _schedule(self, remote: Remote, due_s: float) -> None:
         remote.due_s = due_s
-        heapq.heappush(self._agenda, (due_s, remote.number))
+        heapq.heappush(self._schedule_heap, (due_s, remote.number))
 
     def _set_deadline(self) -> None:
-        self._due_s = min(self._agenda[0][0] if self._agenda else math.inf, self._ends_at_s)
+        self._due_s = min(self._schedule_heap[0][0] if self._schedule_heap else math.inf, self._ends_at_s)
 
     def _round_after(self, remote: Remote, moment: float) -> float:
         """Return when the next query is due, on a fixed schedule that ignores actual send times."""
         period_s = self._period_s
-        first_s = self._started_s + remote.number * self._apart_s
+        first_s = self._started_s + remote.number * self._stagger_s
         round_s = first_s + (math.floor((moment - first_s) / period_s) + 1) * period_s
         return round_s if round_s - moment > period_s * _ROUNDING else round_s + period_s
 
@@ -258,7 +260,7 @@ class Omping:
             return effects + self._end()
         for remote in self._remotes:
             remote.stage = Stage.STOPPED
-        self._agenda.clear()
+        self._schedule_heap.clear()
         self._phase = _Phase.FINISHING
         self._server.finishing = True
         self._due_s = now + wait_s
@@ -281,9 +283,9 @@ class Omping:
         wants = (Option.SERVER_INFO.value,) if self._config.role is OmpingRole.VERSIONS else ()
         prefix = Prefix(address=self._group, length=self._group.max_prefixlen)
         init = Message(kind=MessageType.INIT, client_id=remote.client_id, requested=wants, prefixes=(prefix,))
-        self._say(remote, WAITING, effects)
+        self._print_status(remote, WAITING, effects)
         effects.append(Transmit(payload=omping.pack(init), to=remote.to))
-        remote.greets_at_s = now + max(_GREETS_EVERY_S, self._period_s)
+        remote.greets_at_s = now + max(_INIT_INTERVAL_S, self._period_s)
         self._schedule(remote, remote.greets_at_s)
 
     def _send_query(self, remote: Remote, now: float, effects: list[Effect]) -> None:
@@ -296,7 +298,7 @@ class Omping:
             remote.sequence += 1
             remote.sent += 1
             remote.asked_at_s = now
-            last_s = max(remote.due_s, now - _LATEST_PERIODS * self._period_s)
+            last_s = max(remote.due_s, now - _MAX_OVERDUE_QUERIES * self._period_s)
             self._schedule(remote, self._round_after(remote, last_s))
             effects.append(Transmit(payload=self._query(remote, now), to=remote.to))
             effects.append(Asked(peer=remote.address, sequence=remote.sequence))
@@ -311,18 +313,18 @@ class Omping:
         """Stop querying a peer. After the last peer, wait one period for outstanding answers."""
         remote.stage = Stage.STOPPED
         remote.due_s = math.inf
-        self._say(remote, why, effects)
+        self._print_status(remote, why, effects)
         self._active -= 1
         if self._active == 0 and self._config.ends_alone:
             self._ends_at_s = min(self._ends_at_s, now + self._period_s)
 
-    def _say(self, remote: Remote, text: str, effects: list[Effect]) -> None:
+    def _print_status(self, remote: Remote, text: str, effects: list[Effect]) -> None:
         if self._config.quiet < 2:
             effects.append(self._lines.of(remote, text))
 
     def _new_id(self) -> bytes:
         rest = omping.CLIENT_ID_BYTES - len(self._id_start)
-        return self._id_start + self._chance.randbytes(rest)
+        return self._id_start + self._rng.randbytes(rest)
 
     def _stamp_us(self, now: float) -> int:
         return round((now - self._started_s) * 1e6)
@@ -363,7 +365,7 @@ class Omping:
 
     def _take_session(self, remote: Remote, session: bytes, now: float, effects: list[Effect]) -> None:
         """Start querying in a new session. If it replaces an active session, resend the last query."""
-        if session == remote.session or len(session) > _LONGEST_SESSION_BYTES:
+        if session == remote.session or len(session) > _MAX_SESSION_BYTES:
             return
         remote.session = session
         may_ask = remote.spend(len(query := self._query(remote, now)))
@@ -404,11 +406,11 @@ class Omping:
             duplicate=duplicate,
         )
         if cast is Cast.UNICAST and sequence == remote.sequence and not self._config.period_s:
-            self._schedule(remote, max(now, remote.asked_at_s + _LEAST_BETWEEN_S))
+            self._schedule(remote, max(now, remote.asked_at_s + _MIN_INTERVAL_S))
             self._set_deadline()
         if self._config.quiet:
             return (answered,)
-        said = self._lines.answer(
+        line = self._lines.answer(
             remote,
             cast,
             sequence=sequence,
@@ -418,4 +420,4 @@ class Omping:
             duplicate=duplicate,
             averages=self._config.averages,
         )
-        return (answered, said)
+        return (answered, line)

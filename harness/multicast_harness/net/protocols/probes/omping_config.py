@@ -20,10 +20,10 @@ DEFAULT_GROUPS: dict[int, Address] = {
 DEFAULT_PORT = 4321
 DEFAULT_PERIOD_S = 1.0
 DEFAULT_HOPS = 64
-_LEAST_WAIT_S = 1.0
+_MIN_WAIT_S = 1.0
 _WAIT_PERIODS = 3
-_LEAST_REMEMBERED = 1024
-_REMEMBERED_S = 120.0
+_MIN_DUPLICATE_WINDOW = 1024
+_DUPLICATE_WINDOW_S = 120.0
 
 
 class TransportMethod(Enum):
@@ -108,7 +108,7 @@ class OmpingConfig:
         if self.is_alone or self.role is OmpingRole.CLIENT:
             return 0.0
         if self.wait_s is None:
-            return max(_LEAST_WAIT_S, _WAIT_PERIODS * self.period_s)
+            return max(_MIN_WAIT_S, _WAIT_PERIODS * self.period_s)
         return self.wait_s
 
     @property
@@ -121,4 +121,4 @@ class OmpingConfig:
         """How many sequence numbers are stored for duplicate detection, or 0 if it is disabled."""
         if not self.finds_duplicates or self.period_s <= 0:
             return 0
-        return max(_LEAST_REMEMBERED, math.floor(_REMEMBERED_S / self.period_s) + 1)
+        return max(_MIN_DUPLICATE_WINDOW, math.floor(_DUPLICATE_WINDOW_S / self.period_s) + 1)

@@ -24,12 +24,12 @@ SERVER_INFO = b"omping 0.0.5"
 INIT_EVERY_S = 1.0
 """A second init from a peer within this time is ignored."""
 _BURST = 5
-_LEAST_BURST_MS = 250
+_MIN_BURST_MS = 250
 """The minimum burst tolerance. omping uses kernel receive timestamps, but this code uses the time of reading,
 so a backlog after a scheduling delay must not be mistaken for a burst.
 """
 STRANGERS_EVERY_S = 0.1
-_STRANGERS_BURST = 10
+_UNKNOWN_PEER_BURST = 10
 LARGEST_QUERY_BYTES = 1472
 """The largest query that fits in an Ethernet frame. The size is limited because answers are multicast."""
 
@@ -42,11 +42,11 @@ class Server:
         self._hops = config.hops
         self._group: Address = config.answers_to
         self._to_all = Endpoint(address=self._group, port=config.port)
-        self._chance = chance
+        self._rng = chance
         self._pid = (config.pid & 0xFFFFFFFF).to_bytes(4, "little")
         self._period_ms = math.ceil(config.answer_period_s * 1000)
-        self._burst_ms = max(_BURST * self._period_ms, _LEAST_BURST_MS)
-        self._strangers_arrive_s = -float("inf")
+        self._burst_ms = max(_BURST * self._period_ms, _MIN_BURST_MS)
+        self._unknown_peer_arrival_s = -float("inf")
 
     # --- configured peers -----------------------------------------------------------------------------------
 
@@ -55,31 +55,31 @@ class Server:
         data = datagram.payload
         if data[0] == MessageType.QUERY:
             try:
-                asked = omping.read_query(data)
+                query = omping.read_query(data)
             except Malformed:
                 return self._stop(remote, datagram)
-            if self._is_answered(remote, asked):
-                return self._answer(remote, datagram, asked, now, stamp_us)
+            if self._is_answered(remote, query):
+                return self._answer(remote, datagram, query, now, stamp_us)
             return self._stop(remote, datagram)
         return self._init(remote, datagram, now)
 
-    def _is_answered(self, remote: Remote, asked: omping.Asked) -> bool:
+    def _is_answered(self, remote: Remote, query: omping.Asked) -> bool:
         return (
             not self.finishing
             and remote.own_session is not None
-            and asked.session == remote.own_session
-            and asked.sequence is not None
-            and asked.has_group
+            and query.session == remote.own_session
+            and query.sequence is not None
+            and query.has_group
         )
 
     def _answer(
-        self, remote: Remote, datagram: Incoming, asked: omping.Asked, now: float, stamp_us: int
+        self, remote: Remote, datagram: Incoming, query: omping.Asked, now: float, stamp_us: int
     ) -> tuple[Effect, ...]:
         data, sender = datagram.payload, datagram.sender
         if len(data) > LARGEST_QUERY_BYTES or not self._conforms(remote, now):
             return ()
-        stamp = _stamp(stamp_us) if asked.wants_time else None
-        answer = omping.answer(data, self._hops, plain=asked.plain, server_time=stamp)
+        stamp = _stamp(stamp_us) if query.wants_time else None
+        answer = omping.answer(data, self._hops, plain=query.plain, server_time=stamp)
         to_all = self._to_all
         if sender.port != to_all.port:
             to_all = Endpoint(address=self._group, port=sender.port)
@@ -113,7 +113,7 @@ class Server:
             return self._respond(remote, datagram, message, info=info, prefixes=(offered,))
         if now - remote.last_init_s < INIT_EVERY_S:
             return ()
-        session = self._pid + self._chance.randbytes(omping.SESSION_BYTES - len(self._pid))
+        session = self._pid + self._rng.randbytes(omping.SESSION_BYTES - len(self._pid))
         effects = self._respond(remote, datagram, message, info=info, group=self._group, session=session)
         if effects:
             remote.last_init_s, remote.own_session = now, session
@@ -158,7 +158,7 @@ class Server:
 
     def take_from_stranger(self, datagram: Incoming, now: float) -> tuple[Effect, ...]:
         """Reply to an init or query from an unknown address with a stop message, subject to a rate limit."""
-        if now < self._strangers_arrive_s - _STRANGERS_BURST * STRANGERS_EVERY_S:
+        if now < self._unknown_peer_arrival_s - _UNKNOWN_PEER_BURST * STRANGERS_EVERY_S:
             return ()
         try:
             message = omping.parse(datagram.payload)
@@ -170,7 +170,7 @@ class Server:
         stop = omping.pack(Message(kind=MessageType.RESPONSE, client_id=client_id))
         if len(client_id) > omping.CLIENT_ID_BYTES or len(stop) > len(datagram.payload):
             return ()
-        self._strangers_arrive_s = max(now, self._strangers_arrive_s) + STRANGERS_EVERY_S
+        self._unknown_peer_arrival_s = max(now, self._unknown_peer_arrival_s) + STRANGERS_EVERY_S
         return (Transmit(payload=stop, to=datagram.sender),)
 
 

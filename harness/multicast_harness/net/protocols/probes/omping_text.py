@@ -61,23 +61,25 @@ class Lines:
 
     def summary(self) -> list[Say]:
         """Return the statistics of every peer, preceded by an empty line."""
-        said = [Say(text="")]
+        lines = [Say(text="")]
         for remote in self._remotes:
             if not remote.tallies[Cast.UNICAST].received:
-                said.append(self.of(remote, _NEVER_ANSWERED))
+                lines.append(self.of(remote, _NEVER_ANSWERED))
                 continue
-            said += [self.of(remote, _figures(remote, cast, tally)) for cast, tally in remote.tallies.items()]
-        return said
+            lines += [
+                self.of(remote, _statistics(remote, cast, tally)) for cast, tally in remote.tallies.items()
+            ]
+        return lines
 
     def versions(self) -> list[Say]:
         """Return the version of every peer, after an empty line."""
-        said = [Say(text="")]
+        lines = [Say(text="")]
         for remote in self._remotes:
             if remote.info is None:
-                said += [self.of(remote, "response message not received"), Say(text="")]
+                lines += [self.of(remote, "response message not received"), Say(text="")]
             else:
-                said.append(self.of(remote, _escaped(remote.info)))
-        return said
+                lines.append(self.of(remote, _escaped(remote.info)))
+        return lines
 
 
 def loss_percent(sent: int, received: int) -> int:
@@ -100,7 +102,7 @@ def _loss_so_far(remote: Remote, cast: Cast) -> int:
     return loss_percent(sent, tally.received)
 
 
-def _figures(remote: Remote, cast: Cast, tally: Tally) -> str:
+def _statistics(remote: Remote, cast: Cast, tally: Tally) -> str:
     sent, received, trips = remote.sent, tally.received, tally.trips
     times = (0.0,) * 4
     if trips.count:

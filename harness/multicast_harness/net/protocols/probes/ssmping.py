@@ -41,11 +41,11 @@ from multicast_harness.net.wire.ssmping import Echo
 
 __all__ = ["SsmpingClient", "SsmpingConfig", "SsmpingServer", "SsmpingServerConfig"]
 
-_LONGEST_BYTES = 1024
+_MAX_ANSWER_BYTES = 1024
 """Answers are truncated to this length."""
 _SECOND_US = 1_000_000
-_OTHER_HOPS = 128
-_TOLD_LATER = frozenset(
+_WINDOWS_HOPS = 128
+_ICMP_ERRORS = frozenset(
     getattr(errno, name)
     for name in ("ECONNREFUSED", "EHOSTUNREACH", "ENOPROTOOPT", "EHOSTDOWN", "ENONET")
     if hasattr(errno, name)  # only Linux has ENONET
@@ -129,9 +129,9 @@ class SsmpingClient:
         """Count an answer, or print the reason why the datagram was rejected."""
         if self._over:
             return []
-        data = datagram.payload[:_LONGEST_BYTES]
+        data = datagram.payload[:_MAX_ANSWER_BYTES]
         cast = Cast.MULTICAST if datagram.by_group else Cast.UNICAST
-        if (objection := self._objection(data, datagram.sender.address)) is not None:
+        if (objection := self._rejection_reason(data, datagram.sender.address)) is not None:
             return [Say(text=objection)]
         try:
             answer = ssmping.echo(data)
@@ -143,7 +143,7 @@ class SsmpingClient:
             return []
         return [*self._remarks(answer, len(data)), *self._account(answer, cast, datagram, now)]
 
-    def _objection(self, data: bytes, sender: Address) -> str | None:
+    def _rejection_reason(self, data: bytes, sender: Address) -> str | None:
         """Return an error message if a datagram's length, sender or type is wrong, otherwise None."""
         if len(data) < self._request_bytes:
             return "packet too small"
@@ -153,14 +153,14 @@ class SsmpingClient:
 
     def _remarks(self, answer: Echo, size: int) -> list[Say]:
         """Return the lines to print before the line for the answer."""
-        said = []
+        lines = []
         if answer.server_version is not None and self.server_version is None:
             self.server_version = answer.server_version
-            said.append(Say(text=f"Server version: {answer.server_version}"))
+            lines.append(Say(text=f"Server version: {answer.server_version}"))
         wanted = self._config.size
         if wanted is not None and size != wanted:
-            said.append(Say(text=f"Warning, requested packet size {wanted}, got {size}"))
-        return said
+            lines.append(Say(text=f"Warning, requested packet size {wanted}, got {size}"))
+        return lines
 
     def _account(self, answer: Echo, cast: Cast, datagram: Incoming, now: float) -> list[Effect]:
         trip_us = max(0, _microseconds(now) - answer.stamp_us)
@@ -188,7 +188,7 @@ class SsmpingClient:
         del now
         if self._over:
             return []
-        return refusal("recv failed" if error in _TOLD_LATER else "send", error)
+        return refusal("recv failed" if error in _ICMP_ERRORS else "send", error)
 
     # --- shutdown -------------------------------------------------------------------------------------------
 
@@ -237,4 +237,4 @@ def _distance(hops: int | None) -> int | None:
     """Return the number of routers that an answer crossed, assuming a TTL of 64, or 128 for Windows."""
     if hops is None:
         return None
-    return (_OTHER_HOPS if hops > DEFAULT_HOPS else DEFAULT_HOPS) - hops
+    return (_WINDOWS_HOPS if hops > DEFAULT_HOPS else DEFAULT_HOPS) - hops

@@ -26,7 +26,7 @@ from multicast_harness.net.wire import ssmping
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.ssmping import DEFAULT_GROUPS, Wishes
 
-_AT_ONCE = 3
+_BURST = 3
 """The burst of longer answers allowed per client, which tolerates clock drift relative to the server."""
 _ANSWERS = 2
 """Answers per request: one to the client and one to the group."""
@@ -48,7 +48,7 @@ class SsmpingServer:
 
     def __init__(self, config: SsmpingServerConfig) -> None:
         self._config = config
-        self._ration = _Ration(config)
+        self._limiter = _RateLimiter(config)
         self._over = False
         self.served = Served()
 
@@ -92,7 +92,7 @@ class SsmpingServer:
         if length <= request_bytes:
             return wishes
         served = self.served
-        if not self._config.rationed or self._ration.take(client, _ANSWERS * length, now):
+        if not self._config.rationed or self._limiter.take(client, _ANSWERS * length, now):
             self.served = replace(served, longer=served.longer + 1)
             return wishes
         self.served = replace(served, withheld=served.withheld + 1)
@@ -135,7 +135,7 @@ class SsmpingServer:
         return []
 
 
-class _Ration:
+class _RateLimiter:
     """The rate limiter for longer answers: one per client per period, and a total in bytes per second.
 
     Each client's entry is the time up to which it has used its allowance (GCRA). Entries in the past have no
@@ -153,7 +153,7 @@ class _Ration:
         """Charge a longer answer to the limits. Return False if either limit would be exceeded."""
         self._refill(now)
         share_s = max(now, self._shares.get(client, now)) + self._every_s
-        if cost > self._left or share_s - now > _AT_ONCE * self._every_s:
+        if cost > self._left or share_s - now > _BURST * self._every_s:
             return False
         self._left -= cost
         self._shares.pop(client, None)

@@ -12,7 +12,7 @@ import math
 from multicast_harness.net.protocols.probes.program import Cast, Figures
 from multicast_harness.net.wire.membership import Address
 
-_REMEMBERED = 100
+_DUPLICATE_WINDOW = 100
 """The duplicate table size. A sequence number is remembered until another has the same remainder."""
 _SECOND_US = 1_000_000
 
@@ -36,14 +36,14 @@ class Account:
         self.duplicates = 0
         self.first: int | None = None
         self._recent: dict[int, int] = {}
-        self._least_us = 0
-        self._most_us = 0
+        self._min_us = 0
+        self._max_us = 0
         self._sum_us = 0
         self._squares = 0
 
     def is_new(self, sequence: int) -> bool:
         """Record a sequence number and return whether it is new. If not, count it as a duplicate."""
-        slot = sequence % _REMEMBERED
+        slot = sequence % _DUPLICATE_WINDOW
         if self._recent.get(slot) == sequence:
             self.duplicates += 1
             return False
@@ -52,8 +52,8 @@ class Account:
 
     def add(self, sequence: int, trip_us: int) -> None:
         """Count an answer that is not a duplicate."""
-        self._least_us = min(self._least_us, trip_us) if self.received else trip_us
-        self._most_us = max(self._most_us, trip_us)
+        self._min_us = min(self._min_us, trip_us) if self.received else trip_us
+        self._max_us = max(self._max_us, trip_us)
         self.first = sequence if self.first is None else min(self.first, sequence)
         self.received += 1
         self._sum_us += trip_us
@@ -79,7 +79,7 @@ class Account:
 
     def trips(self) -> str:
         """Format the line of round-trip statistics."""
-        times = (self._least_us, self._mean_us, self._most_us, self._deviation_us)
+        times = (self._min_us, self._mean_us, self._max_us, self._deviation_us)
         return f"   rtt min/avg/max/std-dev = {'/'.join(milliseconds(time) for time in times)} ms"
 
     def figures(self, peer: Address, cast: Cast, sent: int) -> Figures:
@@ -92,8 +92,8 @@ class Account:
             received=self.received,
             duplicates=self.duplicates,
             first=self.first,
-            least_s=self._least_us / _SECOND_US if some else None,
+            least_s=self._min_us / _SECOND_US if some else None,
             mean_s=self._mean_us / _SECOND_US if some else None,
-            most_s=self._most_us / _SECOND_US if some else None,
+            most_s=self._max_us / _SECOND_US if some else None,
             deviation_s=self._deviation_us / _SECOND_US if some else None,
         )

@@ -109,34 +109,34 @@ class TotemNode:
     def start(self, now: float) -> list[Effect]:
         """Start looking for other nodes."""
         self._enter_gather(Why.STARTED, now)
-        return self._effects_of(now)
+        return self._take_effects(now)
 
     def send(self, data: bytes, now: float) -> list[Effect]:
         """Queue a message for delivery to all nodes of the ring, including this one."""
         self._waiting.append(data)
         self._cancel_hold()
-        return self._effects_of(now)
+        return self._take_effects(now)
 
     def leave(self, now: float) -> list[Effect]:
         """Announce that the node is leaving, as corosync does when it is stopped."""
-        self._say_goodbye()
-        return self._effects_of(now)
+        self._announce_leave()
+        return self._take_effects(now)
 
     def receive(self, message: Message, now: float) -> list[Effect]:
         """Process a message received from the network."""
         self._handle(message, now)
-        return self._effects_of(now) if self._effects or self._own else []
+        return self._take_effects(now) if self._effects or self._own else []
 
     def tick(self, now: float) -> list[Effect]:
         """Process expired timers."""
         self._expire(now)
-        return self._effects_of(now)
+        return self._take_effects(now)
 
     def next_deadline(self) -> float | None:
         """Return the time at which ``tick`` must next be called, or None if no timer is running."""
         return min(self._timers.values()) if self._timers else None
 
-    def _effects_of(self, now: float) -> list[Effect]:
+    def _take_effects(self, now: float) -> list[Effect]:
         """Process looped-back messages, then return and clear the accumulated effects."""
         while self._own:
             self._handle(self._own.popleft(), now)
@@ -153,19 +153,19 @@ class TotemNode:
                 self._on_join(message, now)
             case MergeDetect():
                 if message.ring != self.ring:
-                    self._meet(message.sender, Why.MERGE, now)
+                    self._on_foreign_node(message.sender, Why.MERGE, now)
             case CommitToken():
                 self._on_commit_token(message, now)
             case HoldCancel():
                 if message.ring == self.ring:
                     self._idle_visits = 0
                     if self.ring.representative == self.node:
-                        self._send_token_again(now)
+                        self._retransmit_token(now)
             case _:
                 assert_never(message)
 
     def _expire(self, now: float) -> None:
-        for timer in sorted(self._timers, key=lambda one: self._timers[one]):
+        for timer in sorted(self._timers, key=lambda timer_kind: self._timers[timer_kind]):
             if self._timers.get(timer, now + 1) <= now:
                 del self._timers[timer]
                 self._on_timer(timer, now)
@@ -179,9 +179,9 @@ class TotemNode:
             case _Timer.TOKEN:
                 self._token_lost(now)
             case _Timer.RETRANSMIT:
-                self._send_token_again(now)
+                self._retransmit_token(now)
             case _Timer.HOLD:
-                self._pass_on(self._token)
+                self._forward_token(self._token)
             case _Timer.MERGE:
                 if self.state is State.OPERATIONAL and self.ring.representative == self.node:
                     self._effects.append(ToAll(message=MergeDetect(sender=self.node, ring=self.ring)))
@@ -209,7 +209,7 @@ class TotemNode:
         self._to_all(Join(sender=self.node, nodes=wanted, failed=failed, ring_sequence=self.ring.sequence))
         self._timers[_Timer.JOIN] = now + self._config.join_s
 
-    def _say_goodbye(self) -> None:
+    def _announce_leave(self) -> None:
         nodes = frozenset(self._gather.nodes - {self.node})
         failed = frozenset(self._gather.failed | {self.node})
         goodbye = Join(
@@ -236,7 +236,7 @@ class TotemNode:
         else:
             self._enter_gather(Why.TOKEN_LOST_WHILE_FORMING, now)
 
-    def _meet(self, sender: int, why: Why, now: float) -> None:
+    def _on_foreign_node(self, sender: int, why: Why, now: float) -> None:
         """Handle a message that reveals a node outside the ring."""
         new = sender not in self._gather.nodes
         if self.state is State.OPERATIONAL or (self.state is State.GATHER and new):
@@ -249,16 +249,16 @@ class TotemNode:
             case State.OPERATIONAL:
                 outdated = join.sender in self.members and join.ring_sequence < self.ring.sequence
                 if self.node not in join.failed and not outdated:
-                    self._consider(join, now)
+                    self._merge_join(join, now)
             case State.GATHER:
-                self._consider(join, now)
+                self._merge_join(join, now)
             case State.COMMIT | State.RECOVERY:
                 nodes = () if self._commit is None else self._commit.nodes
                 if join.sender in nodes and join.ring_sequence >= self.ring.sequence:
-                    self._consider(join, now)
+                    self._merge_join(join, now)
                     self._enter_gather(Why.JOIN, now)
 
-    def _consider(self, join: Join, now: float) -> None:
+    def _merge_join(self, join: Join, now: float) -> None:
         gather = self._gather
         if gather.matches(join):
             if not join.leaving:
@@ -310,11 +310,13 @@ class TotemNode:
             complete=log.complete_up_to == log.highest,
         )
         states = [*token.states[: token.visited], mine, *token.states[token.visited + 1 :]]
-        same = [one for one in states[: token.visited + 1] if one.ring == mine.ring]
-        most = max(one.all_received_up_to for one in same)
+        same = [state for state in states[: token.visited + 1] if state.ring == mine.ring]
+        most = max(state.all_received_up_to for state in same)
         states = [
-            replace(one, complete=False) if one.ring == mine.ring and one.all_received_up_to < most else one
-            for one in states
+            replace(state, complete=False)
+            if state.ring == mine.ring and state.all_received_up_to < most
+            else state
+            for state in states
         ]
         self.state = State.COMMIT
         self.ring = token.ring
@@ -328,7 +330,7 @@ class TotemNode:
 
     def _pass_commit_token(self, token: CommitToken, now: float) -> None:
         self._token = replace(token, sender=self.node, rotation=token.rotation + 1)
-        self._pass_on(self._token)
+        self._forward_token(self._token)
         self._wait_for_token(now)
 
     def _enter_recovery(self, token: CommitToken, now: float) -> None:
@@ -354,7 +356,7 @@ class TotemNode:
             recovering=recovery.begin(),
         )
         self._token = token
-        self._pass_on(token)
+        self._forward_token(token)
         self._wait_for_token(now)
 
     def _enter_operational(self, recovery: Recovery) -> None:
@@ -392,7 +394,7 @@ class TotemNode:
         if token.retransmit:
             self._effects.append(Asked(sequences=tuple(number for _, number in token.retransmit)))
         allowed = self._flow.allowed(token, self._backlog())
-        again = self._send_again(token, log, allowed)
+        again = self._retransmit(token, log, allowed)
         allowed -= again
         if token.sequence > log.limit - allowed - self._config.window:
             allowed = 0
@@ -410,7 +412,7 @@ class TotemNode:
         self._token = token
         holds = self._is_held and self.ring.representative == self.node
         if not holds:
-            self._pass_on(token)
+            self._forward_token(token)
         if self.state is State.OPERATIONAL:
             self._deliver(self._log.highest)
         self._wait_for_token(now)
@@ -432,14 +434,14 @@ class TotemNode:
     def _backlog(self) -> int:
         return len(self._waiting) if self._recovery is None else len(self._recovery.waiting)
 
-    def _send_again(self, token: Token, log: MessageLog, allowed: int) -> int:
+    def _retransmit(self, token: Token, log: MessageLog, allowed: int) -> int:
         """Retransmit the requested messages that this node has, and add its own requests to the token."""
         sent = 0
-        for one in tuple(token.retransmit):
-            message = log.get(one[1]) if one[0] == self.ring else None
+        for request in tuple(token.retransmit):
+            message = log.get(request[1]) if request[0] == self.ring else None
             if message is not None and sent < allowed:
                 self._effects.append(ToAll(message=message))
-                token.retransmit.remove(one)
+                token.retransmit.remove(request)
                 sent += 1
         if log.complete_up_to >= token.sequence:
             return sent
@@ -483,7 +485,7 @@ class TotemNode:
 
     def _on_multicast(self, message: Multicast, now: float) -> None:
         if message.ring != self.ring:
-            self._meet(message.sender, Why.FOREIGN_MESSAGE, now)
+            self._on_foreign_node(message.sender, Why.FOREIGN_MESSAGE, now)
         elif self._recovery is not None:
             if message.encapsulated:  # other messages are requested again once the new ring is formed
                 self._recovery.log.add(message)
@@ -516,7 +518,7 @@ class TotemNode:
         self._effects.append(ToAll(message=message))
         self._own.append(message)
 
-    def _pass_on(self, token: Token | CommitToken | None) -> None:
+    def _forward_token(self, token: Token | CommitToken | None) -> None:
         if token is None:
             return
         if self._next == self.node:
@@ -524,9 +526,9 @@ class TotemNode:
         else:
             self._effects.append(ToNode(node=self._next, message=token))
 
-    def _send_token_again(self, now: float) -> None:
+    def _retransmit_token(self, now: float) -> None:
         if self.state is not State.GATHER:
-            self._pass_on(self._token)
+            self._forward_token(self._token)
             self._timers[_Timer.RETRANSMIT] = now + self._config.retransmit_s
 
     def _wait_for_token(self, now: float) -> None:

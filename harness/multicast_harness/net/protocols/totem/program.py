@@ -146,7 +146,7 @@ class ClusterNode:
         self._sends_at_s = math.inf
         self._sent = 0
         self._is_in_ring = False
-        self._heard = [0] * (len(config.nodes) + 1)
+        self._received = [0] * (len(config.nodes) + 1)
         """The number of messages received from each node, indexed by node ID."""
         self._ended = False
 
@@ -176,7 +176,7 @@ class ClusterNode:
         del port
         self._sends_at_s = now + self._config.period_s
         joined = () if self._config.group is None else (Join(group=self._config.group),)
-        return [*joined, *self._carry_out(self._node.start(now))]
+        return [*joined, *self._apply_effects(self._node.start(now))]
 
     def receive(self, datagram: Incoming, now: float) -> Iterable[Effect]:
         """Process a datagram from another node. Tokens are queued for ``hop_s`` before being processed."""
@@ -192,16 +192,16 @@ class ClusterNode:
         if isinstance(message, totem.Token) and self._node.state is State.OPERATIONAL:
             self._tokens.append((now + self._config.hop_s, message))
             return ()
-        return self._carry_out(self._node.receive(message, now))
+        return self._apply_effects(self._node.receive(message, now))
 
     def tick(self, now: float) -> Iterable[Effect]:
         """Process queued tokens and expired timers, and send the next application message if it is due."""
         effects: list[Effect] = []
         while self._tokens and self._tokens[0][0] <= now:
-            effects += self._carry_out(self._node.receive(self._tokens.pop(0)[1], now))
+            effects += self._apply_effects(self._node.receive(self._tokens.pop(0)[1], now))
         due_s = self._node.next_deadline()
         if due_s is not None and due_s <= now:
-            effects += self._carry_out(self._node.tick(now))
+            effects += self._apply_effects(self._node.tick(now))
         if self._sends_at_s <= now:
             self._sends_at_s += self._config.period_s
             effects += self._send(now)
@@ -225,7 +225,7 @@ class ClusterNode:
         """Report the number of messages received from each node."""
         del now
         return [
-            Figures(peer=peer, cast=self._cast, sent=self._sent, received=self._heard[number])
+            Figures(peer=peer, cast=self._cast, sent=self._sent, received=self._received[number])
             for number, peer in enumerate(self._config.nodes, 1)
             if number != self._own
         ]
@@ -234,7 +234,7 @@ class ClusterNode:
         """Leave the ring."""
         if self._ended:
             return []
-        goodbye = self._carry_out(self._node.leave(now))
+        goodbye = self._apply_effects(self._node.leave(now))
         self._ended = True
         return [*goodbye, *self.report(now), Ended(status=0)]
 
@@ -245,10 +245,10 @@ class ClusterNode:
         effects: list[Effect] = [AskedAll(peers=self._peers, sequence=self._sent)]
         data = self._sent.to_bytes(_NUMBER_BYTES, "little").ljust(self._config.size, b"\0")
         for part in divide(data, self._room):
-            effects += self._carry_out(self._node.send(part, now))
+            effects += self._apply_effects(self._node.send(part, now))
         return effects
 
-    def _carry_out(self, effects: Iterable[ring.Effect]) -> list[Effect]:
+    def _apply_effects(self, effects: Iterable[ring.Effect]) -> list[Effect]:
         done: list[Effect] = []
         nodes = self._config.nodes
         for effect in effects:
@@ -278,7 +278,7 @@ class ClusterNode:
         data = self._assembler.add(effect.sender, effect.data)
         if data is None:
             return
-        self._heard[effect.sender] += 1
+        self._received[effect.sender] += 1
         number = int.from_bytes(data[:_NUMBER_BYTES], "little")
         peer = self._config.nodes[effect.sender - 1]
         done.append(Answered(peer=peer, cast=self._cast, sequence=number, size=len(data)))

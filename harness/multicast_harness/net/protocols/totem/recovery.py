@@ -28,7 +28,7 @@ class Recovery:
         self.has_begun = self._set_recovering = False
         self._quiet = self._rotations = self._end = 0
         states = dict(zip(token.nodes, token.states, strict=True))
-        together = {one: state for one, state in states.items() if state.ring == old and one in members}
+        together = {node: state for node, state in states.items() if state.ring == old and node in members}
         self.from_old_ring = frozenset(together)
         """The members of the new ring that were also in this node's old ring."""
         self.waiting: deque[bytes] = deque()
