@@ -77,7 +77,7 @@ def test_fault_and_fix_stand_side_by_side(runs, tmp_path):
     assert report(run_of(runs, "mended"), run_of(runs, "delivered"), "-o", file) is ExitCode.PASSED
     page = file.read_text(encoding="utf-8")
     assert 'class="results"' not in page
-    assert "stopped receiving heartbeat" in page
+    assert "stopped receiving stream &#34;heartbeat&#34;" in page
     assert "received every datagram" in page
 
 
@@ -107,7 +107,7 @@ def test_only_reports_are_replaced(runs, tmp_path, capsys):
     own, notes = tmp_path / "own.html", tmp_path / "notes.html"
     notes.write_text("<html>my notes</html>", encoding="utf-8")
     assert report(runs, "-o", notes) is ExitCode.HOST_CANNOT
-    assert "report written by mcast" in capsys.readouterr().err
+    assert "is not a report written by mcast" in capsys.readouterr().err
     assert notes.read_text(encoding="utf-8") == "<html>my notes</html>"
     assert report(runs, "-o", own) is ExitCode.PASSED
     assert report(runs, "-o", own) is ExitCode.PASSED

@@ -6,8 +6,9 @@ It contains no harness internals, such as commands, paths or notes on profiles. 
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 
 from markupsafe import Markup
 
@@ -63,6 +64,7 @@ class Advice:
 
 def customer_page(story: Story, picture: Picture, advice: Advice | None) -> str:
     """Return the page as HTML. Without advice, it describes the fault and states that no fix is known."""
+    devices = {name for box in picture.boxes for name in (box.name, *box.devices)}
     return fill(
         "customer.html",
         title=story.title,
@@ -71,12 +73,12 @@ def customer_page(story: Story, picture: Picture, advice: Advice | None) -> str:
         story=story,
         drawn=Markup(svg(picture)),  # noqa: S704  svg() escapes all text
         advice=advice,
-        sentence=_sentence,
+        sentence=partial(_sentence, devices=devices),
     )
 
 
-def _sentence(text: str) -> str:
-    """Capitalise and punctuate a phrase. A leading name such as n3 is not capitalised."""
+def _sentence(text: str, devices: Collection[str] = ()) -> str:
+    """Capitalise and punctuate a phrase. A leading device name is not capitalised."""
     first, _, _ = text.partition(" ")
-    begun = text[:1].upper() + text[1:] if first.isalpha() else text
+    begun = text[:1].upper() + text[1:] if first.isalpha() and first not in devices else text
     return begun if begun.endswith((".", "!", "?", ":")) else f"{begun}."

@@ -25,6 +25,7 @@ from multicast_harness.reporting.html.masking import Mask
 from multicast_harness.reporting.html.templating import fill
 from multicast_harness.reporting.text import grid
 from multicast_harness.reporting.text._assumptions import counted, from_data
+from multicast_harness.reporting.timeline.summary import verdict_summary
 
 _STATES_BY_SEVERITY = (
     "error",
@@ -201,7 +202,7 @@ def _reason(outcome: Outcome, wrong: Sequence[Verdict]) -> str:
         return str(outcome.error).strip().partition("\n")[0]
     if wrong:
         first = next((verdict for verdict in wrong if verdict.status is Status.FAILED), wrong[0])
-        return first.cause or first.machine or f"expected {first.expected}, got {first.got}"
+        return verdict_summary(first)
     if outcome.exit_code is ExitCode.UNVERIFIED:
         return f"the run passed but depends on {counted(outcome.assumptions)}"
     if outcome.other is not None and outcome.other.error is not None:

@@ -18,6 +18,7 @@ from markupsafe import Markup
 
 from multicast_harness.analysis.observations.phrases import moment
 from multicast_harness.reporting.html._assumptions import split_by_importance
+from multicast_harness.reporting.timeline.summary import proven_cause
 
 _TEMPLATES = Path(__file__).parent / "templates"
 
@@ -64,6 +65,7 @@ def _environment() -> Environment:
         lstrip_blocks=True,
     )
     found.filters["moment"] = moment
+    found.filters["proven_cause"] = proven_cause
     found.filters["split_by_importance"] = split_by_importance
     return found
 

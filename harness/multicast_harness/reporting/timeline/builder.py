@@ -81,7 +81,7 @@ def tell_history(
         seed=plan.seed,
         duration_s=plan.duration_s,
         status=status,
-        answer=broke if status is None else answer(verdicts, loss, wrong, known),
+        answer=broke if status is None else answer(verdicts, loss, wrong),
         lanes=lanes_of(plan),
         events=events,
         left_out=left_out,

@@ -118,7 +118,7 @@ class Pair:
 class Story:
     """A run prepared for display.
 
-    ``answer`` summarises the result in one sentence. ``wrong`` explains the first datagram that was
+    ``answer`` states the conclusion and its cause. ``wrong`` explains the first datagram that was
     unexpectedly lost or delivered.
     """
 

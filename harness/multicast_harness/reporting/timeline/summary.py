@@ -1,4 +1,4 @@
-"""Summarise the result of a run in one sentence, and identify the loss that it describes."""
+"""Summarise the result of a run in a headline, and identify the loss that it describes."""
 
 from __future__ import annotations
 
@@ -7,19 +7,17 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
-from multicast_harness.analysis.explanation.model import Explanation, HopKind
+from multicast_harness.analysis.explanation.model import Explanation
 from multicast_harness.analysis.observations.phrases import moment, names
 from multicast_harness.analysis.verdicts.model import Reception, Status, Verdict
-from multicast_harness.reporting.timeline.model import Fact, Heard, Known, Pair
+from multicast_harness.analysis.verdicts.phrases import elapsed
+from multicast_harness.plan.types.model import ExpectTables
+from multicast_harness.reporting.timeline.model import Heard, Known, Pair
 from multicast_harness.reporting.timeline.transitions import Turn
 
-_FATE = re.compile(r"^it (did not come|came|got lost by chance): ")
 _NUMBERED = re.compile(r"(.*?)([0-9]+)", re.ASCII)
 _SIMULTANEOUS_S = 1.0
 """Receivers that lose a stream within this interval are reported as losing it simultaneously."""
-_ONE_AFTER_THE_OTHER_S = 10.0
-"""Members report within this time after a query, so they expire with the same spread (RFC 9776 section 8.3).
-"""
 _BEGINNING = 0.02
 """The initial fraction of a run during which loss is attributed to joining and is not reported."""
 
@@ -34,38 +32,43 @@ class Loss:
 
 
 def loss_of(pairs: Sequence[Pair], turns: Iterable[Turn]) -> Loss | None:
-    """Return the first loss of a stream that had been received, or else one that was missing from
-    the start.
-    """
+    """Return the first interruption of a stream, or else a stream that was missing from the start."""
     return _later_loss(pairs, tuple(turn for turn in turns if turn.worse)) or _initial_loss(pairs)
 
 
 def answer(
-    verdicts: Sequence[Verdict], loss: Loss | None, wrong: Explanation | None, known: Iterable[Known]
+    verdicts: Sequence[Verdict], loss: Loss | None, wrong: Explanation | None, known: Iterable[Known] = ()
 ) -> str:
-    """Return the one-sentence summary of a run. ``wrong`` explains the loss or the failed expectation."""
+    """Return the headline of a run: the conclusion, followed by the cause if it is known.
+
+    ``wrong`` explains the loss or the failed expectation.
+    """
     failed = next((verdict for verdict in verdicts if verdict.status is not Status.PASSED), None)
     if loss is not None and (wrong is None or wrong.stream == loss.pair.stream.partition(" (")[0]):
-        return loss.text if wrong is None else f"{loss.text}: {reason(wrong, known)}"
+        return f"{loss.text}." if wrong is None else f"{loss.text}. {reason(wrong, known)}"
     if failed is not None:
-        return f"{failed.got}: {failed.cause}" if failed.cause else failed.got
-    return "all members received every datagram" if loss is None else loss.text
+        return verdict_summary(failed)
+    return "All members received every datagram." if loss is None else f"{loss.text}."
 
 
-def reason(found: Explanation, known: Iterable[Known]) -> str:
-    """Return the reason why a datagram was lost, such as expired membership for lack of a querier."""
-    stop = found.stopped_at
-    if stop is None or stop.kind is not HopKind.SWITCH or not stop.because:
-        return _FATE.sub("", found.summary)
-    members = [state for state in known if (state.fact, state.switch) == (Fact.MEMBER, stop.device)]
-    own = [state for state in members if state.what == found.group]
-    forgotten = any(state.port == stop.port and state.until_s <= found.at_s for state in own)
-    if not forgotten:
-        return _FATE.sub("", found.summary)
-    later_s = found.at_s + _ONE_AFTER_THE_OTHER_S
-    others = any(state.from_s <= found.at_s and later_s < state.until_s for state in own)
-    whom = f"member port {stop.port}" if others else "all member ports"
-    return f"{stop.device} removed {whom} from the group; {stop.because[-1]}"
+def reason(found: Explanation, known: Iterable[Known] = ()) -> str:
+    """Return the cause of a datagram's loss. ``known`` is ignored, and is accepted for compatibility."""
+    del known
+    return found.summary
+
+
+def verdict_summary(verdict: Verdict) -> str:
+    """Summarise an expectation that did not pass: its conclusion and cause, or why it is inconclusive."""
+    if verdict.status is not Status.FAILED:
+        return verdict.machine or verdict.got
+    conclusion = verdict.conclusion or f"Expected {verdict.expected}, got {verdict.got}."
+    return f"{conclusion} {proven_cause(verdict)}".rstrip()
+
+
+def proven_cause(verdict: Verdict) -> str:
+    """Return the cause of a failure, or an empty string. A table's last change is not a proven cause."""
+    is_proven = verdict.status is Status.FAILED and not isinstance(verdict.expectation, ExpectTables)
+    return verdict.cause if is_proven else ""
 
 
 def _later_loss(pairs: Sequence[Pair], worse: Sequence[Turn]) -> Loss | None:
@@ -75,8 +78,8 @@ def _later_loss(pairs: Sequence[Pair], worse: Sequence[Turn]) -> Loss | None:
     alike = [turn for turn in worse if (turn.stream, turn.reception) == (first.stream, first.reception)]
     receivers = range_of({turn.receiver for turn in alike})
     verb = "stopped receiving" if first.reception is Reception.NOTHING else "lost part of"
-    at_s = moment(first.at_s).replace(".0 s", " s")
-    when = f"at {at_s}" if alike[-1].at_s - first.at_s <= _SIMULTANEOUS_S else f"from {at_s} onwards"
+    is_simultaneous = alike[-1].at_s - first.at_s <= _SIMULTANEOUS_S
+    when = f"{'' if is_simultaneous else ', starting'} after {elapsed(first.at_s)}"
     pair, span = next(
         (pair, span)
         for pair in pairs
@@ -84,7 +87,7 @@ def _later_loss(pairs: Sequence[Pair], worse: Sequence[Turn]) -> Loss | None:
         for span in pair.spans
         if span.from_s == first.at_s
     )
-    return Loss(text=f"{receivers} {verb} {first.stream} {when}", pair=pair, span=span)
+    return Loss(text=f'{receivers} {verb} stream "{first.stream}"{when}', pair=pair, span=span)
 
 
 def _initial_loss(pairs: Sequence[Pair]) -> Loss | None:
@@ -97,9 +100,10 @@ def _initial_loss(pairs: Sequence[Pair]) -> Loss | None:
     receivers = range_of({pair.receiver for pair in alike})
     later = min(pair.spans[0].until_s for pair in alike)
     nothing = all(pair.spans[0].reception is Reception.NOTHING for pair in alike)
-    text = f"{receivers} {'did not receive' if nothing else 'lost part of'} {first.stream}"
+    verb = "did not receive" if nothing else "lost part of"
+    text = f'{receivers} {verb} stream "{first.stream}"'
     if nothing and all(len(pair.spans) > 1 for pair in alike):
-        text += f" before {moment(later).replace('.0 s', ' s')}"
+        text += f" until {moment(later).replace('.0 s', ' s')} into the run"
     return Loss(text=text, pair=first, span=first.spans[0])
 
 

@@ -55,7 +55,7 @@ def test_members_that_are_forgotten_are_the_answer(tmp_path: Path) -> None:
 
 def test_a_run_without_losses_says_so(tmp_path: Path) -> None:
     story = told(tmp_path, NOBODY_ASKS, "querier-on")
-    assert story.answer == "all members received every datagram"
+    assert story.answer == "All members received every datagram."
     assert story.wrong is None
     queries = [event for event in story.events if event.kind is EventKind.QUERY]
     assert max(event.count for event in queries) > 1

@@ -58,7 +58,7 @@ def test_without_a_terminal_each_event_is_a_line(run: Path) -> None:
     assert result.exception is None
     lines = result.stdout.splitlines()
     assert any(line.endswith("n1: no longer hears totem") for line in lines)
-    assert lines[-1].startswith("n1 to n3 stopped receiving totem at ")
+    assert lines[-1].startswith('n1 to n3 stopped receiving stream "totem" after ')
 
 
 def test_a_folder_without_a_run_is_refused(run: Path) -> None:

@@ -191,4 +191,4 @@ def test_who_was_answered_long_ago_is_forgotten():
     for step in range(3000):
         program.receive(incoming(request(wants_version=True), IPv4Address(0x0A000000 + step)), step * 1.0)
     assert program.served.withheld == 0
-    assert len(program._ration._shares) <= 4
+    assert len(program._limiter._shares) <= 4
