@@ -231,7 +231,7 @@ def leaked(text, found):
         (["fault"], "customer", "<switch>", "set protocols igmp interface"),
         (["overlay"], "engineer", "<vxlan>", "233.252.0."),
         (["savedvariant"], "engineer", "<<comment>>", "-m comment --comment"),
-        (["savedvariant"], "customer", "<chain>", "its own firewall drops it"),
+        (["savedvariant"], "customer", "<chain>", "drops the datagram in its firewall"),
         (["typedvariant"], "engineer", "<<remark>>", "iptables -A INPUT -d 233.252.0."),
         (["filteredvariant"], "engineer", "<set>", "ip daddr @"),
         (["closedvariant"], "engineer", "<hook>", "policy drop"),

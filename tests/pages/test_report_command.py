@@ -90,7 +90,7 @@ def test_broken_folders_are_named_and_the_others_shown(runs, capsys):
     assert page.count("moabit::disappointed") == 2
     told = capsys.readouterr().err
     assert "mended-model-1/plan.json" in told
-    assert "has no run.jsonl" in told
+    assert "run.jsonl is missing" in told
 
 
 def test_a_run_that_was_killed_has_no_verdict(runs):
@@ -115,7 +115,7 @@ def test_only_reports_are_replaced(runs, tmp_path, capsys):
 
 def test_a_folder_without_runs(tmp_path, capsys):
     assert report(tmp_path) is ExitCode.BAD_INPUT
-    assert "no folder of a run in" in capsys.readouterr().err
+    assert "no run folders were found in" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
@@ -147,7 +147,7 @@ def test_a_customers_report_can_be_masked(runs, tmp_path):
 
 def test_a_customers_report_is_of_one_fault(runs, tmp_path, capsys):
     assert report(runs, "--for", "customer", "-o", tmp_path / "customer.html") is ExitCode.BAD_INPUT
-    assert "not of 3 runs" in capsys.readouterr().err
+    assert "cannot create a customer report from these 3 runs" in capsys.readouterr().err
 
 
 def check_masked(page: str, run: Path) -> None:

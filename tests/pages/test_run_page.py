@@ -70,7 +70,7 @@ def test_the_page_says_what_went_wrong(runs: tuple[Shown, Shown]):
     fault, _ = runs
     page = page_of(*fault)
     assert fault[0].title in page
-    assert "no switch, router or host of this network runs a querier" in page
+    assert "No switch, router or host in the network runs an IGMP querier" in page
 
 
 def test_a_run_that_broke_has_a_page(runs: tuple[Shown, Shown]):

@@ -43,9 +43,9 @@ def test_members_that_are_forgotten_are_the_answer(tmp_path: Path) -> None:
     story = told(tmp_path, NOBODY_ASKS, "as-shipped")
     assert story.status is Status.FAILED
     assert story.answer == (
-        "n1 to n4 stopped receiving totem at 261 s: "
-        "sw1 removed all member ports from the group; "
-        "no switch, router or host of this network runs a querier"
+        'n1 to n4 stopped receiving stream "totem" after about 4.5 minutes. '
+        "No switch, router or host in the network runs an IGMP querier. "
+        "As a result, the group membership of n2 expired on sw1 after 260 s."
     )
     assert [lane.kind for lane in story.lanes] == [LaneKind.SWITCH, *[LaneKind.NODE] * 4]
     lost = [event for event in story.events if event.kind is EventKind.LOST]

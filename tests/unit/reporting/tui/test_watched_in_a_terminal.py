@@ -42,7 +42,7 @@ def test_keys_move_through_a_run_and_the_terminal_is_as_before(run: Path) -> Non
         terminal.wait_for("quit")
         terminal.press("\x1b[F")
         terminal.wait_for(r"301\.0 s of 301\.0 s")
-        terminal.wait_for("no longer hears totem")
+        terminal.wait_for("no longer receives totem")
         terminal.press("\x1b[H ")
         terminal.wait_for("paused")
         terminal.press("q")
@@ -57,7 +57,7 @@ def test_without_a_terminal_each_event_is_a_line(run: Path) -> None:
     result = CliRunner().invoke(cli, ["watch", str(run)], standalone_mode=False)
     assert result.exception is None
     lines = result.stdout.splitlines()
-    assert any(line.endswith("n1: no longer hears totem") for line in lines)
+    assert any(line.endswith("n1: no longer receives totem") for line in lines)
     assert lines[-1].startswith('n1 to n3 stopped receiving stream "totem" after ')
 
 
@@ -65,4 +65,4 @@ def test_a_folder_without_a_run_is_refused(run: Path) -> None:
     (run.parent / "half").mkdir()
     (run.parent / "half" / "plan.json").write_text("{}")
     result = CliRunner().invoke(cli, ["watch", str(run.parent / "half")], standalone_mode=False)
-    assert "has no run.jsonl" in str(result.exception)
+    assert "run.jsonl is missing" in str(result.exception)
