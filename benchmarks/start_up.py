@@ -1,11 +1,11 @@
-"""How long a person waits for an answer that needs no lab: imports, reading, predicting, judging, printing.
+"""Measure how long the commands that need no lab take, from the start of the process to its exit.
 
 python benchmarks/start_up.py [--rounds 11] [--small FILE] [--all FOLDER]
 
-Each command is a process of its own, as a person starts it, with Python's compiled files in place: a round
-before the measured ones makes them, in a folder of this run's own. "Python" is the interpreter that does
-nothing, "imports" what `mcast predict` imports before it looks at its file. Prints medians, the slowest, and
-the median of the processor's time, which says more where others use the machine too.
+Each command runs in a new process. An unmeasured first round creates the bytecode files in a temporary
+folder. The baseline is `python -I -S -c pass`, and "dependencies" imports click, PyYAML and pydantic and
+defines one model, which no command that reads a scenario can avoid. The table shows the median and maximum
+elapsed time, the median CPU time, and the median elapsed time as a multiple of the baseline.
 """
 
 from __future__ import annotations
@@ -23,17 +23,19 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 SMALL = ROOT / "scenarios" / "querier-missing" / "juniper-ex.scenario.yaml"
 FINE = (0, 1)
-"""Exit codes of an answer: all held, or some did not."""
+"""The exit codes of a command that produced a result."""
+BASELINE = "python -I -S -c pass"
+DEPENDENCIES = "import gc; gc.disable(); import click, yaml, pydantic; pydantic.create_model('M', x=(int, 0))"
 
 
 def processor_s() -> float:
-    """What ended children have used."""
+    """Return the CPU time of the child processes that have exited."""
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
     return used.ru_utime + used.ru_stime
 
 
 def seconds(command: list[str], environment: dict[str, str]) -> tuple[float, float]:
-    """How long a command took, and how much of that the processor worked for it."""
+    """Run a command, and return its elapsed time and its CPU time."""
     began_s, used_s = time.perf_counter(), processor_s()
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     took_s = time.perf_counter() - began_s
@@ -50,12 +52,9 @@ def main() -> None:
     given = parser.parse_args()
     mcast = [sys.executable, "-m", "multicast_harness"]
     commands = {
-        "Python": [sys.executable, "-c", "pass"],
-        "imports": [
-            sys.executable,
-            "-c",
-            "import multicast_harness.cli, multicast_harness.cli.scenarios.predict",
-        ],
+        BASELINE: [sys.executable, "-I", "-S", "-c", "pass"],
+        "dependencies": [sys.executable, "-c", f"{DEPENDENCIES}; gc.freeze()"],
+        "mcast --help": [*mcast, "--help"],
         f"mcast check {given.small.name}": [*mcast, "check", "--quiet", str(given.small)],
         f"mcast predict {given.small.name}": [*mcast, "predict", str(given.small)],
         f"mcast check {given.all.name}/": [*mcast, "check", "--quiet", str(given.all)],
@@ -71,11 +70,13 @@ def main() -> None:
                 if number:
                     taken[name].append(once)
     width = max(len(name) for name in commands)
-    print(f"{'':{width}}  median   slowest  processor   ({given.rounds} rounds)")
+    baseline_s = statistics.median(elapsed_s for elapsed_s, _ in taken[BASELINE])
+    print(f"{'':{width}}  median   maximum  CPU      factor   ({given.rounds} rounds)")
     for name, values in taken.items():
-        took_s, worked_s = zip(*values, strict=True)
-        median_s, median_worked_s = statistics.median(took_s), statistics.median(worked_s)
-        print(f"{name:{width}}  {median_s:.3f} s  {max(took_s):.3f} s  {median_worked_s:.3f} s")
+        elapsed_s, cpu_s = zip(*values, strict=True)
+        median_s = statistics.median(elapsed_s)
+        times = "  ".join(f"{value:.3f} s" for value in (median_s, max(elapsed_s), statistics.median(cpu_s)))
+        print(f"{name:{width}}  {times}  {median_s / baseline_s:4.0f}")
 
 
 if __name__ == "__main__":

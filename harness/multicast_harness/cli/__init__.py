@@ -17,6 +17,7 @@ from types import TracebackType
 import click
 
 import multicast_harness
+from multicast_harness.cli._dataclass_cache import cached_dataclasses
 from multicast_harness.diagnostics.tools import streams
 from multicast_harness.diagnostics.tools.__main__ import TOOLS
 from multicast_harness.errors import ExitCode, HarnessError
@@ -142,13 +143,17 @@ def main(arguments: list[str] | None = None) -> None:
     """Run ``mcast`` and exit. This is the console entry point.
 
     Imports account for most of a short run. They produce no garbage, so the garbage collector is disabled
-    until ``preload`` re-enables it before the labs start. Pydantic's plugin discovery is also disabled.
+    until ``preload`` re-enables it before the labs start. Pydantic's plugin discovery is also disabled, and
+    the interpreter does not collect the imported objects when it exits.
     """
     gc.disable()
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     sys.excepthook = _internal_error
     streams.prepare()
-    sys.exit(execute(arguments))
+    with cached_dataclasses():
+        exit_code = execute(arguments)
+    gc.freeze()
+    sys.exit(exit_code)
 
 
 def execute(arguments: list[str] | None = None) -> ExitCode:

@@ -1,6 +1,6 @@
 """Text rendering of explanations: the outcome, then its cause, then the hops as evidence.
 
-Each hop is marked ``ok`` (passes), ``STOP`` (dropped), ``luck`` (random) or ``--`` (not reached). In a long
+Each hop is marked ``ok`` (passes), ``STOP`` (dropped), ``LOSS`` (random) or ``--`` (not reached). In a long
 path, intermediate hops that simply forward the datagram are omitted. All reports use the same lines.
 """
 
@@ -13,7 +13,7 @@ from multicast_harness.analysis.explanation.model import Explanation, Hop, HopKi
 from multicast_harness.analysis.explanation.rules import in_brackets
 from multicast_harness.analysis.observations.phrases import moment
 
-_MARKERS = {True: "ok", False: "STOP", None: "luck"}
+_MARKERS = {True: "ok", False: "STOP", None: "LOSS"}
 _NOT_REACHED = "--"
 _MAX_PASSING = 3
 """If more switches than this simply forward the datagram, only the first and last are shown."""

@@ -32,7 +32,7 @@ _EXAMPLES = """Trace a datagram hop by hop, and explain why each hop did or did 
 The command traces the last datagram that was due at or before --at, using the tables that each switch had at
 that time. Without --run, it first predicts the scenario, or runs it in a lab if you pass --backend netns.
 
-Each hop is marked "ok" (forwards the datagram), "STOP" (does not forward it), "luck" (forwards it only
+Each hop is marked "ok" (forwards the datagram), "STOP" (does not forward it), "LOSS" (forwards it only
 sometimes) or "--" (never reached). The exit code is 0 for every explanation, whether or not the datagram
 arrived.
 

@@ -91,7 +91,7 @@ def test_a_surprise_is_told():
     )
 
 
-def test_luck_has_a_sign():
+def test_random_loss_has_a_marker():
     hops = (
         Hop(kind=HopKind.SENDER, device="n1", passes=True, why="sends it"),
         Hop(
@@ -109,7 +109,7 @@ def test_luck_has_a_sign():
         delivered=False,
         summary="This datagram was probably lost there.",
     )
-    assert hop_lines(found)[1].startswith("luck  link  the link n1 - sw1:p1")
+    assert hop_lines(found)[1].startswith("LOSS  link  the link n1 - sw1:p1")
     assert len(hop_lines(found)) == 3
 
 
