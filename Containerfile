@@ -1,4 +1,4 @@
-# An image with mcast and all programs that scenarios use. See docs/ci.md for build steps and required privileges.
+# An image with mcast and all programs that scenarios use. See docs/guides/ci.md for build steps and required privileges.
 FROM debian:bookworm-slim
 COPY . /source
 RUN /source/.ci/packages python3 \

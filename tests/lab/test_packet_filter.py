@@ -492,7 +492,7 @@ def test_fragments_meet_rules_where_they_are_not_put_together_yet(stage, text):
 
 @pytest.fixture(scope="module")
 def finds_ports_in_later_fragments(stage):
-    """Whether nft does so in this kernel, as in the evaluator: see docs/kernel-quirks.md."""
+    """Whether nft does so in this kernel, as in the evaluator: see docs/internals/kernel-quirks.md."""
     stage.set_rules(read_rules("nft", in_chain("udp dport 0 drop", hook="prerouting")))
     return not stage.passed_in_pieces(IN_PIECES[0])
 

@@ -1,4 +1,4 @@
-"""docs/platforms.md says what a run says: one profile of each class is run again and compared."""
+"""docs/reference/platforms.md says what a run says: one profile of each class is run again and compared."""
 
 import json
 import re
@@ -10,7 +10,7 @@ from multicast_harness.errors import ExitCode
 from multicast_harness.scenario import profiles
 from multicast_harness.workflows.platforms.table import HEADINGS
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "platforms.md"
+DOCUMENT = Path(__file__).parents[2] / "docs/reference/platforms.md"
 AGAIN = ("class-a", "class-b", "class-c", "class-d")
 SAME_S = 10
 """Times are rounded to this, so a time near the middle may come out as either neighbour."""

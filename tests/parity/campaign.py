@@ -78,7 +78,7 @@ def name_of(path: Path) -> str:
 
 
 def quirks_of(plan: Plan, found: tuple[Parting, ...]) -> tuple[str, ...]:
-    """The quirks of docs/kernel-quirks.md that are not emulated, if they make every parting; else none."""
+    """The quirks of docs/internals/kernel-quirks.md that are not emulated, if they make every parting; else none."""
     daemons = [one.name for one in plan.switches if one.data_plane is DataPlane.OPENVSWITCH]
     groups = {stream.name: str(stream.group) for stream in plan.streams}
     late = {_late_group(parting, daemons) for parting in found} - {""}

@@ -82,7 +82,7 @@ class Scenario(Strict):
         min_length=3,
         description=(
             "The reason why a real kernel and the model may disagree in this scenario, such as a section "
-            "of docs/kernel-quirks.md. Without a quirk, a comparison fails if they disagree."
+            "of docs/internals/kernel-quirks.md. Without a quirk, a comparison fails if they disagree."
         ),
     )
     topology: TopologyUse | str | None = Field(

@@ -226,7 +226,9 @@ def test_three_machines_at_gitlab_run_everything_once(run, tmp_path):
         assert (tmp_path / kept).stat().st_size
 
 
-@pytest.mark.parametrize("place", ["Vagrantfile", "lima.yaml", "Containerfile", "action.yml", "docs/guides/ci.md"])
+@pytest.mark.parametrize(
+    "place", ["Vagrantfile", "lima.yaml", "Containerfile", "action.yml", "docs/guides/ci.md"]
+)
 def test_scripts_that_places_call_are_there(place):
     text = (ROOT / place).read_text(encoding="utf-8")
     scripts = set(re.findall(r"\.ci/([\w-]+)", text))

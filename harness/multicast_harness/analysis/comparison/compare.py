@@ -1,7 +1,7 @@
 """Comparison of the verdicts, switch tables and deliveries of two runs of one plan.
 
 Differences that randomness explains are ignored (see ``Tolerance``, ``Limits`` and ``Chances``). Differences
-that the test host could have caused are reported as doubts. See docs/decisions/0010-comparison.md.
+that the test host could have caused are reported as doubts. See docs/internals/decisions/0010-comparison.md.
 """
 
 from __future__ import annotations

@@ -23,7 +23,7 @@ from multicast_harness.scenario.profiles import DataPlane
 UNSOLICITED_V2_S = 10.0
 """The Unsolicited Report Interval if a host or querier uses an older version (RFC 2236 section 8.10)."""
 _TIMER_WHEEL_SLACK = 1 / 8
-"""Linux rounds a timer up by at most an eighth of its time (kernel/time/timer.c, docs/kernel-quirks.md)."""
+"""Linux rounds a timer up by at most an eighth of its time (kernel/time/timer.c, docs/internals/kernel-quirks.md)."""
 _NOTABLE_S = 1e-3
 SETTLES_IN_REAL_S = 0.03
 """The time a lab needs to settle, apart from host response times. Any excess is reported as lateness."""

@@ -2,7 +2,7 @@
 
 The tables at the time are reconstructed from the records and loaded into ``ForwardingTables``, which makes
 the decision. This module only describes it. A native Linux bridge floods until a querier is known but does
-not report this as a mode (docs/kernel-quirks.md), so that behaviour is added here.
+not report this as a mode (docs/internals/kernel-quirks.md), so that behaviour is added here.
 """
 
 from __future__ import annotations

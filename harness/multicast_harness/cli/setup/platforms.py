@@ -43,7 +43,10 @@ Examples:
 @click.command(name="platforms", help=_EXAMPLES)
 @click.argument("names", metavar="[NAME]...", nargs=-1)
 @click.option(
-    "--markdown", "wants_markdown", is_flag=True, help="Print a Markdown table, as in docs/platforms.md."
+    "--markdown",
+    "wants_markdown",
+    is_flag=True,
+    help="Print a Markdown table, as in docs/reference/platforms.md.",
 )
 @click.option("--json", "wants_json", is_flag=True, help="Print the results as a JSON list of objects.")
 @click.option("--jobs", type=click.IntRange(1), help="Maximum number of labs to run in parallel.")

@@ -1,6 +1,6 @@
 """The known causes, each with a title, a command to confirm it, and a fix.
 
-``catalogue`` names the file under scenarios/ that demonstrates the fault, as listed in docs/faults.md. One
+``catalogue`` names the file under scenarios/ that demonstrates the fault, as listed in docs/guides/faults.md. One
 fault has no scenario because it is not a network fault: a host that is too busy to run corosync. The evidence
 for and against each cause is defined in ``RULES``.
 """

@@ -201,7 +201,7 @@ def _as_data(cause: Cause) -> dict[str, object]:
 
 def _cause_lines(causes: tuple[Cause, ...]) -> Iterator[str]:
     if causes:
-        yield "causes that fit, if multicast is lost or flooded:"
+        yield "possible causes if multicast is lost or flooded:"
     for cause in causes:
         yield f"    {cause.title}: {'; '.join(evidence.text for evidence in cause.supports)}"
         yield f"        fix: {cause.kind.remedy}"

@@ -68,7 +68,7 @@ class HostConfig:
     mtu: int = 1500
     """The interface MTU. Records that do not fit are split across several reports."""
     linux: bool = False
-    """Reproduce the deviations from the RFCs observed on Linux 6.18 (docs/kernel-quirks.md).
+    """Reproduce the deviations from the RFCs observed on Linux 6.18 (docs/internals/kernel-quirks.md).
 
     - After a group-specific query, a report without records suppresses the answer in any version.
     - Older-version IGMP queriers are remembered while the link is down.

@@ -1,7 +1,7 @@
 """Breadth-first search for connected switches, the only graph search that planning implements itself.
 
 It runs in every prediction, and importing networkx takes longer than predicting a small network
-(docs/decisions/0005-dependencies.md). This module is pure.
+(docs/internals/decisions/0005-dependencies.md). This module is pure.
 """
 
 from __future__ import annotations

@@ -120,7 +120,7 @@ _MEASURED_QUIRKS: dict[Habits, dict[str, bool]] = {
     },
     Habits.NONE: {},
 }
-"""Measured behaviour of the real switches that their profiles do not cover. See docs/kernel-quirks.md."""
+"""Measured behaviour of the real switches that their profiles do not cover. See docs/internals/kernel-quirks.md."""
 _SHARED_WITH_QUERIER = ("last_member_interval_s", "last_member_count")
 """Switch settings that also apply to the switch's querier."""
 _GROUP_LIMIT_KEYS = {"most_groups", "most_groups_per_port"}

@@ -69,7 +69,7 @@ class DataPlane(Enum):
 
 
 class Habits(Enum):
-    """The measured quirks that a platform has in addition to its settings (docs/kernel-quirks.md)."""
+    """The measured quirks that a platform has in addition to its settings (docs/internals/kernel-quirks.md)."""
 
     NONE = "none"
     LINUX_BRIDGE = "linux-bridge"

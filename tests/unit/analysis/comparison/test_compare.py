@@ -429,11 +429,11 @@ def test_the_tolerance_is_that_of_this_machine_where_time_is_compressed():
 
 
 def test_a_named_quirk_lets_them_part():
-    quirky = replace(PLAN, quirk="docs/kernel-quirks.md")
+    quirky = replace(PLAN, quirk="docs/internals/kernel-quirks.md")
     found = two(traffic(quirky), traffic(quirky, nothing), quirky)
     assert found.agreement is Agreement.DIFFERENT
     assert found.passes
-    assert found.quirk == "docs/kernel-quirks.md"
+    assert found.quirk == "docs/internals/kernel-quirks.md"
 
 
 # --- where it happens ---------------------------------------------------------------------------------------

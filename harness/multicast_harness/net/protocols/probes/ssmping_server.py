@@ -2,7 +2,7 @@
 
 Both answers echo the request. A client may request longer answers, with the server's version or padded to as
 much as 64 KiB, so an attacker who spoofs a client address could flood a third party. Longer answers are
-therefore rate-limited (docs/decisions/0014-no-amplification.md). The second answer is also sent only to
+therefore rate-limited (docs/internals/decisions/0014-no-amplification.md). The second answer is also sent only to
 multicast addresses, whereas the original sends it to any address with the right suffix.
 """
 
