@@ -1,4 +1,4 @@
-"""The recipes of docs/internals/extending.md work as they stand there."""
+"""The recipes of docs/internals/extending.md work as written."""
 
 from __future__ import annotations
 
@@ -14,6 +14,8 @@ from multicast_harness.ingest.configs.base.line_coverage import Fate
 from multicast_harness.ingest.configs.base.model import State
 from multicast_harness.ingest.outputs import read
 from multicast_harness.ingest.outputs.base.output_format import quick
+from multicast_harness.workflows.emit import data
+from multicast_harness.workflows.emit.model import Kind
 
 ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs/internals/extending.md").read_text(encoding="utf-8")
@@ -23,15 +25,25 @@ FIRST_SCENARIO = re.search(
 
 
 def code(heading: str) -> str:
-    """The Python below a heading."""
+    """Return the first Python example below a heading."""
     found = re.search(rf"^## {heading}\n.*?^```python\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
     assert found, heading
     return found[1]
 
 
+def test_the_command_templates_are_valid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    # The block is labelled "yml" because test_docs.py loads every "yaml" block as a scenario.
+    found = re.search(r"^```yml\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
+    assert found
+    (tmp_path / "acme.yaml").write_text(found[1], encoding="utf-8")
+    monkeypatch.setattr(data, "FOLDER", tmp_path)
+    platform = data.platform.__wrapped__("acme")
+    assert [method.lines for method in platform.ways(Kind.QUERIER_OFF)] == ["no ip igmp querier"]
+
+
 def test_a_show_command_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
     module: dict[str, object] = {}
-    exec(code("A show command"), module)
+    exec(code("Adding a show command"), module)
     shapes = module["SHAPES"]
     assert isinstance(shapes, tuple)
     monkeypatch.setattr(read, "SHAPES", shapes)
@@ -43,16 +55,16 @@ def test_a_show_command_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_a_backend_runs_scenarios(tmp_path: Path) -> None:
     assert FIRST_SCENARIO
-    (tmp_path / "conftest.py").write_text(code("A backend"), encoding="utf-8")
+    (tmp_path / "conftest.py").write_text(code("Adding a backend"), encoding="utf-8")
     (tmp_path / "mine.scenario.yaml").write_text(FIRST_SCENARIO[1], encoding="utf-8")
-    asked = (sys.executable, "-m", "pytest", "--harness-backend", "perfect", "mine.scenario.yaml")
-    ran = subprocess.run(asked, cwd=tmp_path, capture_output=True, text=True, check=False, timeout=60)
-    assert "2 passed" in ran.stdout, ran.stdout + ran.stderr
+    command = (sys.executable, "-m", "pytest", "--harness-backend", "perfect", "mine.scenario.yaml")
+    result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False, timeout=60)
+    assert "2 passed" in result.stdout, result.stdout + result.stderr
 
 
 def test_a_configuration_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
     module: dict[str, object] = {}
-    exec(code("A configuration"), module)
+    exec(code("Adding a configuration format"), module)
     monkeypatch.setattr(configurations, "PLATFORMS", module["PLATFORMS"])
     found = configurations.read("! Acme\nhostname core\nno ip igmp snooping\nip igmp filter 7\n")
     assert found is not None
