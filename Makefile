@@ -9,7 +9,7 @@ BIN := $(VENV)/bin
 STAMP := $(VENV)/.set-up
 
 .DEFAULT_GOAL := help
-.PHONY: help set-up scenarios test lint types imports check schema platforms faults docs site bench clean
+.PHONY: help set-up scenarios test lint types imports check schema platforms faults docs images site bench clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "make %-10s %s\n", $$1, $$2}' Makefile
@@ -48,10 +48,13 @@ faults: $(STAMP) ## Generate docs/guides/faults.md from the descriptions in the 
 docs: $(STAMP) ## Generate the command-line reference from the help text
 	@$(BIN)/python docs/tools/command_reference.py
 
+images: $(STAMP) ## Generate the diagrams and screenshots in docs/images (requires Chromium)
+	@$(BIN)/python docs/tools/images.py
+
 site: $(STAMP) ## Build the documentation as a searchable site in build/site, and check its links
 	@$(BIN)/mkdocs build
 
-platforms: $(STAMP) ## Run every platform in every situation and regenerate the table in docs/reference/platforms.md
+platforms: $(STAMP) ## Test every switch platform and regenerate the table in docs/reference/platforms.md
 	@$(BIN)/mcast platforms --markdown $(ARGS) >.platforms && sed -i '/^|/d' docs/reference/platforms.md && cat .platforms >>docs/reference/platforms.md; \
 		ended=$$?; rm -f .platforms; exit $$ended
 

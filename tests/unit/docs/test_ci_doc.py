@@ -1,4 +1,4 @@
-"""The files to paste into a CI load, and what they call exists; the action runs as GitHub would run it."""
+"""Check the CI templates in docs/guides/ci.md, and run the action in the same way as GitHub does."""
 
 import os
 import re
@@ -31,7 +31,7 @@ variants:
 
 @pytest.fixture
 def run(tmp_path):
-    """Run lines of a job in a folder with two scenarios, where ``mcast`` is installed."""
+    """Return a function that runs a job's script in a folder with one scenario file of two variants."""
     (tmp_path / "scenarios").mkdir()
     (tmp_path / "scenarios" / "one.scenario.yaml").write_text(SCENARIO, encoding="utf-8")
     path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
@@ -50,13 +50,13 @@ def run(tmp_path):
 
 
 def used_by(job):
-    """What a job gives the action."""
+    """Return the inputs that a job passes to the action."""
     (used,) = [step for step in job["steps"] if step.get("uses", "").startswith("./")]
     return used["with"]
 
 
 @pytest.mark.parametrize("workflow", [GITHUB, SHARDED_GITHUB])
-def test_the_workflows_give_the_action_inputs_that_it_has(workflow):
+def test_the_workflows_use_only_existing_inputs(workflow):
     assert set(used_by(workflow["jobs"]["scenarios"])) <= set(ACTION["inputs"])
 
 
@@ -68,11 +68,11 @@ def test_commands_of_the_page_are_accepted(run):
         assert re.search(r"\b[12](/2)? tests collected", ran.stdout), (command, ran.stdout)
 
 
-def test_the_job_at_gitlab_runs_what_the_page_says():
+def test_the_gitlab_job_runs_the_scenarios():
     assert GITLAB["multicast"]["script"][-1].startswith("pytest scenarios/")
 
 
-def test_containers_get_what_the_doctor_asks_for():
+def test_container_options_match_the_doctor_hint():
     docker, podman = error_hints.CONTAINER.split(", or podman run ")
     options = re.findall(r"--(?:cap-add|security-opt) \S+", docker)
     assert options
@@ -82,19 +82,21 @@ def test_containers_get_what_the_doctor_asks_for():
 
 
 def run_action(run, folder, given):
-    """Run the scenarios as the action does with these inputs, and what it needs of GitHub."""
+    """Run the action's scenario step with the given inputs and the variables that GitHub would set."""
     (step,) = [step for step in ACTION["runs"]["steps"] if step["name"] == "Run the scenarios"]
     values = {key: given[re.search(r"inputs\.(\w+)", text)[1]] for key, text in step["env"].items()}
     folder.mkdir()
     return run(step["run"], RUNNER_TEMP=str(folder), GITHUB_STEP_SUMMARY=str(folder / "summary.md"), **values)
 
 
-@pytest.mark.parametrize(("variant", "code", "told"), [("healed", 0, "PASSED"), ("lost", 1, "nobody asks")])
-def test_the_action_ends_as_its_scenarios_do_and_summarises_them(run, tmp_path, variant, code, told):
+@pytest.mark.parametrize(
+    ("variant", "code", "message"), [("healed", 0, "PASSED"), ("lost", 1, "sw1 has never received a query")]
+)
+def test_the_action_returns_the_exit_code_and_writes_a_summary(run, tmp_path, variant, code, message):
     given = {"scenarios": f"scenarios/one.scenario.yaml::{variant}", "options": "--backend model"}
     ran = run_action(run, tmp_path / "temp", given)
     assert ran.returncode == code, ran.stderr
-    assert told in (tmp_path / "temp" / "summary.md").read_text(encoding="utf-8")
+    assert message in (tmp_path / "temp" / "summary.md").read_text(encoding="utf-8")
     assert list((tmp_path / "temp" / "multicast-runs").iterdir())
 
 
@@ -191,8 +193,8 @@ def test_no_input_is_pasted_into_a_script():
     assert not [step["name"] for step in ACTION["runs"]["steps"] if "${{" in step.get("run", "")]
 
 
-def test_three_machines_at_github_run_everything_once(run, tmp_path):
-    """Each job's folder goes to the last job as an artifact does, and that enters the durations."""
+def test_three_github_shards_run_everything_once(run, tmp_path):
+    """Copy each job's run folder to the report job, as artifacts would be. That job records the durations."""
     job = SHARDED_GITHUB["jobs"]["scenarios"]
     numbers = job["strategy"]["matrix"]["shard"]
     (merging,) = [step["run"] for step in SHARDED_GITHUB["jobs"]["report"]["steps"] if "run" in step]
@@ -214,7 +216,7 @@ def test_three_machines_at_github_run_everything_once(run, tmp_path):
     assert (tmp_path / "durations.json").exists()
 
 
-def test_three_machines_at_gitlab_run_everything_once(run, tmp_path):
+def test_three_gitlab_shards_run_everything_once(run, tmp_path):
     first, jobs, last = (SHARDED_GITLAB[name]["script"][-1] for name in ("durations", "multicast", "report"))
     assert run(first).returncode == 0
     for number in range(1, SHARDED_GITLAB["multicast"]["parallel"] + 1):
@@ -229,7 +231,7 @@ def test_three_machines_at_gitlab_run_everything_once(run, tmp_path):
 @pytest.mark.parametrize(
     "place", ["Vagrantfile", "lima.yaml", "Containerfile", "action.yml", "docs/guides/ci.md"]
 )
-def test_scripts_that_places_call_are_there(place):
+def test_referenced_ci_scripts_exist(place):
     text = (ROOT / place).read_text(encoding="utf-8")
     scripts = set(re.findall(r"\.ci/([\w-]+)", text))
     assert all(os.access(ROOT / ".ci" / script, os.X_OK) for script in scripts), scripts

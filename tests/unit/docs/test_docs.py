@@ -1,7 +1,8 @@
-"""What the documents show is true: YAML loads, a transcript comes out, named files and commands exist."""
+"""Check the documentation: YAML examples load, transcripts match, and named files and commands exist."""
 
 import re
 import runpy
+import shutil
 import textwrap
 from pathlib import Path
 
@@ -47,7 +48,7 @@ traffic:
     "timeline": "timeline: [{at: 10s, name: dies, stop_querier: r1}]\n",
     "expect": "expect: [{deliver: totem, result: all}]\n",
 }
-"""What a fragment leaves out, so that its names mean something."""
+"""Default sections that complete a YAML fragment and define the names that it refers to."""
 
 
 def blocks():
@@ -63,7 +64,7 @@ def keys(path):
 
 
 def wrapped(block, given):
-    """A fragment with the base around it."""
+    """Complete a fragment with the default sections that it does not specify."""
     return block + "".join(text for key, text in BASE.items() if key not in given)
 
 
@@ -87,7 +88,7 @@ def test_yaml_block_loads_and_plans(block, tmp_path):
         assert build(variant).expectations
 
 
-def test_a_block_with_a_mistake_would_be_found(tmp_path):
+def test_an_invalid_block_is_detected(tmp_path):
     path = tmp_path / "block.scenario.yaml"
     path.write_text(wrapped("expect: [{deliver: totm, result: all}]\n", {"expect"}), encoding="utf-8")
     with pytest.raises(ScenarioError, match="totm"):
@@ -115,15 +116,40 @@ def test_transcript_of_a_broken_file(tmp_path, monkeypatch, capsys):
     assert capsys.readouterr().err == textwrap.dedent(shown)
 
 
-def test_transcript_of_a_table_comes_out(tmp_path, monkeypatch, capsys):
+def test_what_if_transcript(tmp_path, monkeypatch, capsys):
     text = (ROOT / "docs/guides/tutorial.md").read_text(encoding="utf-8")
     command, table = re.search(r"^ {4}\$ mcast (what-if .*)\n((?: {4}.*\n)+)", text, re.MULTILINE).groups()
-    asked = command.split()
-    file = tmp_path / asked[1].partition("::")[0]
+    arguments = command.split()
+    file = tmp_path / arguments[1].partition("::")[0]
     file.write_text(BLOCK.findall(text)[2], encoding="utf-8")
     monkeypatch.chdir(tmp_path)
-    assert execute(asked) is ExitCode.PASSED
+    assert execute(arguments) is ExitCode.PASSED
     assert capsys.readouterr().out == textwrap.dedent(table)
+
+
+def assert_transcript(page, command, exit_code, capsys):
+    """Run a command and compare its output with the page. ``...`` skips lines, and durations are ignored."""
+    text = (ROOT / page).read_text(encoding="utf-8")
+    shown = re.search(rf"^ {{4}}\$ mcast {re.escape(command)}\n((?: {{4}}.*\n)+)", text, re.MULTILINE)[1]
+    assert execute(command.split()) is exit_code
+    expected, got = (
+        re.sub(r" in [\d.]+ m?s$", "", output, flags=re.MULTILINE)
+        for output in (textwrap.dedent(shown), capsys.readouterr().out)
+    )
+    assert re.fullmatch(r"(?:.*\n)*".join(map(re.escape, expected.split("...\n"))), got), got
+
+
+def test_the_failure_report_in_the_readme(tmp_path, monkeypatch, capsys):
+    (tmp_path / "mine.scenario.yaml").write_text(first_scenario(), encoding="utf-8")
+    monkeypatch.chdir(tmp_path)
+    assert_transcript("README.md", "predict mine.scenario.yaml::as-shipped", ExitCode.FAILED, capsys)
+
+
+def test_the_import_in_the_tutorial(tmp_path, monkeypatch, capsys):
+    shutil.copytree(ROOT / "scenarios/customers/two-catalysts-no-querier", tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+    command = "import hall-east.cfg hall-west.cfg corosync.conf -o customer.scenario.yaml"
+    assert_transcript("docs/guides/tutorial.md", command, ExitCode.PASSED, capsys)
 
 
 def test_transcript_of_a_failure_quotes_the_line():
@@ -132,23 +158,23 @@ def test_transcript_of_a_failure_quotes_the_line():
     assert text in first_scenario().splitlines()[int(line) - 1]
 
 
-def test_the_readme_asks_a_live_network_in_words_that_the_tools_know():
+def test_the_probe_tools_accept_the_commands_in_the_readme():
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
-    asked = dict(re.findall(r"^ {4}mcast (listen|omping) (.*?) *[|#]", readme, re.MULTILINE))
-    assert listen.parser().parse_args(asked["listen"].split()).interface == "eth0"
-    assert omping_arguments.arguments(asked["omping"].split()).hosts == ("n1", "n2", "n3")
+    arguments = dict(re.findall(r"^ {4}mcast (listen|omping) (.*?) *[|#]", readme, re.MULTILINE))
+    assert listen.parser().parse_args(arguments["listen"].split()).interface == "eth0"
+    assert omping_arguments.arguments(arguments["omping"].split()).hosts == ("n1", "n2", "n3")
 
 
-def test_every_option_of_the_plugin_is_told():
+def test_every_plugin_option_is_documented():
     parser = pytest.Parser(_ispytest=True)
     pytest_plugin.pytest_addoption(parser)
-    there = {name for option in parser.getgroup("harness").options for name in option.names()}
-    told = (ROOT / "docs/reference/commands.md").read_text(encoding="utf-8")
-    assert there == set(re.findall(r"--harness-\w+", told))
+    defined = {name for option in parser.getgroup("harness").options for name in option.names()}
+    documented = (ROOT / "docs/reference/commands.md").read_text(encoding="utf-8")
+    assert defined == set(re.findall(r"--harness-\w+", documented))
 
 
 @pytest.mark.parametrize("document", DOCUMENTS, ids=lambda path: path.name)
-def test_links_and_paths_lead_somewhere(document):
+def test_links_and_paths_exist(document):
     text = document.read_text(encoding="utf-8")
     links = re.findall(r"\]\((?!https?:)([^)#]+)\)", text)
     paths = re.findall(r"`((?:harness|scenarios|topologies|schema|tests|docs|benchmarks)/[\w./-]*)`", text)
@@ -174,17 +200,17 @@ def test_catalogue_of_faults_has_every_file_and_every_variant():
         entry = re.search(rf"^### {re.escape(name)}\n(.*?)(?=^#|\Z)", catalogue, re.DOTALL | re.MULTILINE)
         assert entry, f"{name} is not in the catalogue"
         assert f"mcast run {path.relative_to(ROOT)}\n" in entry[1]
-        told = set(re.findall(r"`([\w-]+)`", entry[1]))
+        documented = set(re.findall(r"`([\w-]+)`", entry[1]))
         variants = {variant.name for variant in load(path).variants}
-        assert variants <= told, (name, variants - told)
+        assert variants <= documented, (name, variants - documented)
 
 
 def test_reference_has_every_key():
     schema = schema_for_scenarios()
     parts = [schema, *schema["$defs"].values()]
-    there = {key for part in parts for key in part.get("properties", {})} - {"$schema"}
+    defined = {key for part in parts for key in part.get("properties", {})} - {"$schema"}
     reference = (ROOT / "docs/reference/scenario-reference.md").read_text(encoding="utf-8")
-    assert sorted(there - set(re.findall(r"\w+", reference))) == []
+    assert sorted(defined - set(re.findall(r"\w+", reference))) == []
 
 
 def test_the_command_line_reference_is_current():

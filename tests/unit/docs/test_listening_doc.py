@@ -1,4 +1,4 @@
-"""The transcript of docs/guides/listening.md comes out of the command."""
+"""Check that the transcript in docs/guides/listening.md matches the output of the command."""
 
 import re
 import struct
@@ -38,10 +38,10 @@ def datagram():
     return ethernet.encode(frame)
 
 
-def test_transcript_of_a_querier_that_falls_silent(tmp_path, monkeypatch, capsys):
+def test_transcript_of_a_querier_that_stops(tmp_path, monkeypatch, capsys):
     query = igmp(Query(), "10.0.0.254", b"\2\0\0\0\0\xfe")
     report = igmp(Report(version=2, group=GROUP), "10.0.0.1", b"\2\0\0\0\0\1")
-    story = (
+    frames = (
         (0.0, b"\xff" * 6 + b"\2\0\0\0\0\1\x08\x06" + bytes(28)),
         (0.4, report),
         (3.1, query),
@@ -53,9 +53,9 @@ def test_transcript_of_a_querier_that_falls_silent(tmp_path, monkeypatch, capsys
     )
     with (tmp_path / "eth0.pcap").open("wb") as file:
         writer = PcapWriter(file)
-        for at_s, frame in story:
+        for at_s, frame in frames:
             writer.write(frame, 1_700_000_000 + at_s)
-    asked, shown = SHOWN.search(DOCUMENT.read_text(encoding="utf-8")).groups()
+    arguments, shown = SHOWN.search(DOCUMENT.read_text(encoding="utf-8")).groups()
     monkeypatch.chdir(tmp_path)
-    assert main(asked.split()) == 0
+    assert main(arguments.split()) == 0
     assert capsys.readouterr().out == textwrap.dedent(shown).rstrip("\n") + "\n"

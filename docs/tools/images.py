@@ -1,0 +1,108 @@
+"""Generate the images in docs/images from the examples in the documentation. Run by ``make images``.
+
+The runs use the model, so no lab is needed. The screenshot of the HTML report requires Chromium.
+"""
+
+from __future__ import annotations
+
+import io
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from multicast_harness.analysis.observations.record import read
+from multicast_harness.analysis.verdicts.judge import judge
+from multicast_harness.engine.runner import plan_file
+from multicast_harness.engine.runner.folder import PLAN
+from multicast_harness.errors import ExitCode
+from multicast_harness.reporting.timeline.builder import tell
+from multicast_harness.reporting.tui.screen import Frame
+from multicast_harness.reporting.tui.snapshot import Ports
+from rich.console import Console
+
+ROOT = Path(__file__).resolve().parents[2]
+IMAGES = ROOT / "docs" / "images"
+MAX_PNG_BYTES = 200_000
+TIMEOUT_S = 180
+
+
+def save_example(page: str, index: int, file: Path) -> None:
+    """Save one of a page's YAML blocks as a scenario file."""
+    text = (ROOT / page).read_text(encoding="utf-8")
+    file.write_text(re.findall(r"^```yaml\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)[index], "utf-8")
+
+
+def run(folder: Path, *command: str, expected: int = 0) -> None:
+    """Run a command in a folder, and exit with its output if it returns an unexpected exit code."""
+    done = subprocess.run(  # noqa: S603  the commands are defined in this file
+        command, cwd=folder, capture_output=True, text=True, timeout=TIMEOUT_S, check=False
+    )
+    if done.returncode != expected:
+        sys.exit(f"{' '.join(command)} exited with code {done.returncode}:\n{done.stdout}{done.stderr}")
+
+
+def mcast(folder: Path, *arguments: str, expected: ExitCode = ExitCode.PASSED) -> None:
+    """Run the ``mcast`` command of the current environment."""
+    run(folder, str(Path(sys.executable).with_name("mcast")), *arguments, expected=expected)
+
+
+def screenshot_report(browser: str, run_folder: Path, image: Path) -> None:
+    """Save the top of a run's HTML report as a PNG file."""
+    mcast(run_folder, "report", ".", "-o", "report.html")
+    run(
+        run_folder,
+        browser,
+        "--headless",
+        *(["--no-sandbox"] if os.geteuid() == 0 else []),  # Chromium requires this option as root.
+        "--disable-background-networking",
+        "--hide-scrollbars",
+        "--window-size=1100,1095",
+        f"--user-data-dir={run_folder / 'browser'}",
+        "--screenshot=report.png",
+        (run_folder / "report.html").as_uri(),
+    )
+    png = (run_folder / "report.png").read_bytes()
+    if len(png) > MAX_PNG_BYTES:
+        sys.exit(
+            f"the screenshot has {len(png)} bytes, but the limit is {MAX_PNG_BYTES}; reduce the window size"
+        )
+    image.write_bytes(png)
+
+
+def screenshot_watch(run_folder: Path, at_s: float, image: Path) -> None:
+    """Save the screen of ``mcast watch``, paused at the given time, as an SVG file."""
+    plan, records = plan_file.load(run_folder / PLAN), read(run_folder)
+    timeline = tell(plan, records, judge(plan, records))
+    console = Console(file=io.StringIO(), record=True, width=110, height=24, color_system="truecolor")
+    console.print(Frame(story=timeline, ports=Ports(plan), at_s=at_s, pace=0.0, live=False))
+    svg = console.export_svg(title="mcast watch", unique_id="watch")
+    # Remove the links to web fonts, so that viewing the image makes no network requests.
+    svg = re.sub(r"@font-face \{.*?\}", "", svg, flags=re.DOTALL)
+    image.write_text("".join(f"{line.rstrip()}\n" for line in svg.splitlines() if line.strip()), "utf-8")
+
+
+def main() -> None:
+    """Generate all images."""
+    browser = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
+    if browser is None:
+        sys.exit("Chromium is required for the screenshot of the HTML report; install the chromium package")
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        save_example("README.md", 0, folder / "mine.scenario.yaml")
+        save_example("docs/guides/tutorial.md", 2, folder / "complaint.scenario.yaml")
+        mcast(folder, "draw", "mine.scenario.yaml", "-o", str(IMAGES / "first-scenario.svg"))
+        mcast(
+            folder, "draw", "complaint.scenario.yaml::querier-on-router", "-o", str(IMAGES / "tutorial.svg")
+        )
+        mcast(folder, "run", "--backend", "model", "mine.scenario.yaml::as-shipped", expected=ExitCode.FAILED)
+        run_folder = folder / ".harness" / "mine-as-shipped-model-1"
+        screenshot_report(browser, run_folder, IMAGES / "report.png")
+        screenshot_watch(run_folder, 280.0, IMAGES / "watch.svg")
+
+
+if __name__ == "__main__":
+    main()
