@@ -59,8 +59,10 @@ def test_check_warns_once_of_what_was_read_otherwise(mcast: Mcast, scenario: Sce
     assert result.code is ExitCode.PASSED, result.err
     warnings = [line for line in result.err.splitlines() if "typographic" in line]
     assert warnings == [
-        f'a.scenario.yaml:9:39: warning: "{dash}j" contains a typographic dash (U+2013); '
-        'it is interpreted as "-j"'
+        (
+            f'a.scenario.yaml:9:39: warning: "{dash}j" contains a typographic dash (U+2013); '
+            'it is interpreted as "-j"'
+        )
     ]
 
 

@@ -45,15 +45,15 @@ def test_a_prediction_is_walked(file, capsys, tmp_path):
     assert code is ExitCode.PASSED
     first, second, *hops = text.splitlines()
     assert first == "lost.scenario.yaml::as-shipped [model seed=1]"
-    assert second == "n1 -> n3  239.192.3.20 at 300.0 s: did not come"
-    assert hops[-1] == "  --    n3      is a member of 239.192.3.20 from the start"
-    assert "        because no switch, router or host of this network runs a querier" in hops
+    assert second == "n1 -> n3  239.192.3.20 at 300.0 s: not delivered"
+    assert hops[-1] == "  --    n3      has been a member of 239.192.3.20 since the start"
+    assert hops[0].startswith("  cause: No switch, router or host in the network runs an IGMP querier.")
     assert [path.name for path in tmp_path.iterdir()] == ["lost.scenario.yaml"], "nothing is written"
 
 
 def test_the_end_is_meant_unless_a_moment_is_given(file, capsys):
     assert ask(f"{file}::querier-on", "--from", "n2", "--to", "n3", "--stream", "totem") is ExitCode.PASSED
-    assert "n2 -> n3  239.192.3.20 at 319.0 s: came" in capsys.readouterr().out
+    assert "n2 -> n3  239.192.3.20 at 319.0 s: delivered" in capsys.readouterr().out
 
 
 def test_json(file, capsys):
@@ -62,12 +62,12 @@ def test_json(file, capsys):
     data = json.loads(capsys.readouterr().out)
     assert (data["name"], data["backend"], data["seed"]) == ("lost::as-shipped", "model", 1)
     assert (data["stream"], data["delivered"]) == ("totem", False)
-    assert data["hops"][2]["because"] == ["guest is no member of 239.192.3.20: it never joins"]
+    assert data["hops"][2]["because"] == ["guest never joins 239.192.3.20"]
 
 
 def test_a_mesh_by_unicast(file, capsys):
     assert ask(f"{file}::as-shipped", "--from", "n2", "--to", "n3", "--unicast") is ExitCode.PASSED
-    assert "goes to p3 (to n3) by its MAC address" in capsys.readouterr().out
+    assert "to port p3 (to n3) by destination MAC address" in capsys.readouterr().out
 
 
 def test_a_run_is_explained_from_its_folder(file, capsys, tmp_path):

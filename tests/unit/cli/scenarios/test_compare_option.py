@@ -54,15 +54,15 @@ def test_a_named_quirk_explains_a_parting(mcast: Mcast, scenario: Scenario) -> N
     result = mcast(*COMPARED, str(with_quirk(scenario("a", "parts"))))
 
     assert result.code is ExitCode.PASSED
-    assert "; differs from fake-virtual, as the quirk in the scenario explains" in result.out
-    assert "the quirk in the scenario that explains it: a measured habit" in result.out
+    assert "; differs from fake-virtual because of a known quirk" in result.out
+    assert "a quirk that explains the difference: a measured habit" in result.out
 
 
 def test_a_quirk_that_explains_nothing_is_remarked(mcast: Mcast, scenario: Scenario) -> None:
     result = mcast(*COMPARED, str(with_quirk(scenario("a", "good"))))
 
     assert result.code is ExitCode.PASSED
-    assert "do not differ, although the scenario names a quirk: a measured habit" in result.out
+    assert "agree, although the scenario declares a quirk: a measured habit" in result.out
 
 
 def test_the_other_way_round_the_computed_run_is_told(mcast: Mcast, scenario: Scenario) -> None:

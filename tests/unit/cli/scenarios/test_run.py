@@ -39,7 +39,7 @@ def test_what_fails_ends_with_the_replay_command(mcast: Mcast, scenario: Scenari
 def test_the_replay_command_works_as_pasted(mcast: Mcast, scenario: Scenario, name: str) -> None:
     scenario(name, "lost")
     first = mcast(*FAKE, ".", "--folder", "my runs", "--pcap", "sw1:p2", "--compare", "fake-virtual")
-    again = first.out.splitlines()[-1].strip().removeprefix("again: ")
+    again = first.out.splitlines()[-1].strip().removeprefix("replay: ")
 
     assert "--hold" not in again
     command, *arguments = shlex.split(again)

@@ -79,7 +79,7 @@ def test_only_new_rules_are_typed_and_none_that_a_file_brought(lines):
 def test_a_cluster_gets_its_part_of_corosync_conf(lines):
     ((typed, _),) = lines["set netmtu to 1500 for ring"]["the cluster ring"]
     assert typed == ("totem {", "  netmtu: 1500", "}")
-    ((typed, undo),) = lines["transport udpu in ring"]["the cluster ring"]
+    ((typed, undo),) = lines["switch ring to unicast (transport udpu)"]["the cluster ring"]
     assert typed == ("totem {", "  transport: udpu", "}")
     assert undo == ("totem {", "  transport: udp", "}")
 
