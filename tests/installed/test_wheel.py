@@ -41,7 +41,7 @@ def test_a_report_needs_nothing_of_the_checkout(
 ) -> None:
     ran = installed("mcast", "run", "--backend", "model", "--html", "report.html", first_scenario)
     assert ran.returncode == ExitCode.FAILED, ran.stderr
-    assert "First wrong datagram" in (tmp_path / "report.html").read_text(encoding="utf-8")
+    assert "First unexpected result" in (tmp_path / "report.html").read_text(encoding="utf-8")
 
 
 def without_figures(text: str) -> list[str]:
@@ -76,7 +76,9 @@ def test_pytest_runs_scenarios(installed: Installed, first_scenario: str) -> Non
 def test_what_is_shipped_is_there(installed: Installed, environment: Path, tmp_path: Path) -> None:
     ran = installed("mcast", "predict", SHIPPED)
     assert ran.returncode == 0, ran.stderr
-    place = re.search(rf"{SHIPPED} does not exist here; using the shipped one: (.*)\n", ran.stderr)
+    place = re.search(
+        rf"{SHIPPED} does not exist in the current folder; using the bundled copy: (.*)\n", ran.stderr
+    )
     assert place is not None
     scenario = Path(place[1])
     assert scenario.is_relative_to(environment)

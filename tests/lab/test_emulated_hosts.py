@@ -84,7 +84,7 @@ def test_a_firewall_that_keeps_reports_in_ends_no_run(tmp_path):
     run = run_with(tmp_path, rules, result="none")
     assert run.of(N2) == []
     (remark,) = run.outcome.remarks
-    assert remark.startswith(f"sw1 has not learned that n2 is in {GROUP}")
+    assert remark.startswith(f"sw1 has not learned that n2 is a member of {GROUP}")
     assert "remark" in {line["t"] for line in run.records}
 
 

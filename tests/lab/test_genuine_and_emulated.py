@@ -2,8 +2,8 @@
 
 Scripts are generated: up to four switches in a chain or a star, up to six hosts, reports of all versions,
 leaves, queries of real and impossible addresses, groups of the local network, links down and up. Whatever
-differs is a mistake of the emulation, or stands in docs/internals/kernel-quirks.md. ``GENUINE_EXAMPLES=2000`` runs that
-many scripts for each profile instead of the few of every day.
+differs is either a bug in the emulation or listed in docs/internals/kernel-quirks.md. Set
+``GENUINE_EXAMPLES=2000`` to run that many scripts per profile instead of the small default.
 """
 
 from __future__ import annotations

@@ -103,7 +103,7 @@ def test_a_missing_tool_is_told_before_anything_is_built(tmp_path, monkeypatch):
         outcome = pool.wait("wall")
     assert isinstance(outcome.error, HostError)
     assert str(outcome.error) == (
-        "nft, which sets the firewall rules of n1, is not installed; fix: apt-get install nftables"
+        "the firewall rules of n1 require nft, which is not installed; fix: apt-get install nftables"
     )
     assert outcome.folder is None
     assert not (tmp_path / "runs").exists()

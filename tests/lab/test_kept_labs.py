@@ -223,7 +223,7 @@ def lab(place):
 def test_a_session_of_somebody_who_looks_for_a_fault(place: Place) -> None:
     here = place.terminal()
     shown = here.type(f"mcast up --backend {place.backend} small.scenario.yaml")
-    assert "small is up: n1, n2, n3 at sw1" in shown
+    assert "small is up: n1, n2, n3 on sw1" in shown
     assert "mcast set 'link_down: n3'" in shown
     here.type("mcast traffic start totem")
     heard = r"n1     #  #\n  n2  #     #\n  n3  #  #"
@@ -306,19 +306,21 @@ def test_a_program_is_what_ssh_would_make_of_it(lab: Place) -> None:
 
 def test_names_are_completed_and_mistakes_say_what_there_is(lab: Place) -> None:
     assert lab.run("exec", "sw", "--", "hostname") == "sw1\n"
-    assert '"n" may be n1, n2, n3' in lab.run("exec", "n", "--", "true", code=ExitCode.BAD_INPUT)
+    assert '"n" is ambiguous and matches n1, n2, n3' in lab.run(
+        "exec", "n", "--", "true", code=ExitCode.BAD_INPUT
+    )
     assert 'did you mean "sw1"?' in lab.run("set", "sw2.querier=on", code=ExitCode.BAD_INPUT)
     assert 'did you mean "querier"?' in lab.run("set", "sw1.querrier=on", code=ExitCode.BAD_INPUT)
-    assert "say which: sw1:p1, sw1:p2, sw1:p3" in lab.run("capture", "sw1", code=ExitCode.BAD_INPUT)
-    assert "nothing was changed yet" in lab.run("set")
+    assert "specify one of: sw1:p1, sw1:p2, sw1:p3" in lab.run("capture", "sw1", code=ExitCode.BAD_INPUT)
+    assert "no changes have been applied yet" in lab.run("set")
 
 
 def test_several_labs_are_told_apart_by_name(lab: Place) -> None:
     lab.run("up", "small.scenario.yaml")  # whose name is taken
     labs = json.loads(lab.run("ps", "--json"))
     assert [one["name"] for one in labs] == ["small", "small-2"]
-    assert "say which with --lab NAME: small, small-2" in lab.run("down", code=ExitCode.BAD_INPUT)
-    assert 'there is a lab "small" already' in lab.run(
+    assert "select one with --lab NAME: small, small-2" in lab.run("down", code=ExitCode.BAD_INPUT)
+    assert 'a lab named "small" already exists' in lab.run(
         "up", "small.scenario.yaml", "--name", "small", code=ExitCode.BAD_INPUT
     )
     lab.run("down", "--lab", "small-2")
@@ -365,27 +367,27 @@ def test_a_lab_outlives_its_terminal_and_ends_with_its_process(place: Place) -> 
     os.kill(lab["process"], signal.SIGKILL)
     inside_it.communicate(timeout=LIMIT_S)
     assert inside_it.returncode == 128 + signal.SIGKILL
-    assert "no lab is kept" in place.run("ps")
+    assert "no persistent labs are running" in place.run("ps")
 
 
 @in_every_kernel
 def test_an_attached_lab_ends_with_ctrl_c(place: Place) -> None:
     here = place.terminal()
-    here.type(f"mcast up --attached --backend {place.backend} small.scenario.yaml", "Ctrl-C ends the lab")
+    here.type(f"mcast up --attached --backend {place.backend} small.scenario.yaml", "Ctrl-C to stop the lab")
     assert place.run("exec", "n1", "--", "hostname") == "n1\n"
     here.press(b"\x03")
-    assert "no lab is kept" in place.run("ps")
+    assert "no persistent labs are running" in place.run("ps")
     here.close()
 
 
 @in_every_kernel
 def test_a_run_is_judged_and_its_lab_stays_as_it_is_at_the_end(place: Place) -> None:
     here = place.terminal()
-    shown = here.type(f"mcast run --hold --backend {place.backend} small.scenario.yaml", "Ctrl-C ends it")
+    shown = here.type(f"mcast run --hold --backend {place.backend} small.scenario.yaml", "Ctrl-C to stop it")
     assert re.search(rf"small::base \[{place.backend} seed=1\] .*PASSED", shown)
     assert place.run("exec", "n3", "--", "cat", "/sys/class/net/eth0/carrier") == "0\n"
     here.press(b"\x03")
-    assert "no lab is kept" in place.run("ps")
+    assert "no persistent labs are running" in place.run("ps")
     here.close()
 
 

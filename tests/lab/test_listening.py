@@ -86,7 +86,7 @@ def ask_until_told(process, sock):
     """Ask until the listener tells it: then it is listening."""
     limit_s = time.monotonic() + LIMIT_S
     while not select.select([process.stdout], [], [], 0.02)[0]:
-        assert time.monotonic() < limit_s, "no query was told"
+        assert time.monotonic() < limit_s, "the listener reported no query"
         sock.send(query())
     assert "general query from 10.0.0.254" in process.stdout.readline()
 
@@ -140,16 +140,16 @@ def test_a_bridge_hands_up_no_more_than_it_would_without():
         command = [sys.executable, "-m", "multicast_harness", "listen", "br0", "--for", "500ms", "--json"]
         ended_with = subprocess.run(command, capture_output=True, text=True, cwd=ROOT, check=False)
     (note,) = json.loads(ended_with.stdout)["notes"]
-    assert note.startswith("br0 is a bridge, and passes only a part of the traffic to this host")
-    assert "listen on the bridge's port (p" in note
+    assert note.startswith("br0 is a bridge and passes only some traffic up to this host")
+    assert "listen on a bridge port (p" in note
 
 
 def test_no_querier():
     with lab() as fabric:
         code, out, err = ended(listener(fabric, "--for", "2s"))
     assert code is ExitCode.FAILED
-    assert "IGMP: no querier heard for 2 s" in out
-    assert "MLD: no querier heard for 2 s" in out
+    assert "IGMP: no querier seen for 2 s" in out
+    assert "MLD: no querier seen for 2 s" in out
     assert err == ""
 
 
@@ -238,8 +238,9 @@ def test_without_the_right_it_says_how_to_get_it():
         code, out, err = ended(listener(fabric, "--for", "2s", before=drop))
     assert (code, out) == (ExitCode.HOST_CANNOT, "")
     assert (
-        "capturing on eth0 is not permitted; fix: run as root, or give this Python the right: setcap" in err
-    )
+        "capturing on eth0 is not permitted; "
+        "fix: run as root, or grant CAP_NET_RAW to this Python interpreter with `setcap"
+    ) in err
 
 
 def test_an_interface_that_is_down():
@@ -247,7 +248,7 @@ def test_an_interface_that_is_down():
         fabric.set_host_link("n1", up=False)
         code, _, err = ended(listener(fabric, "--for", "2s"))
     assert code is ExitCode.HOST_CANNOT
-    assert err == "eth0 is down and hears nothing; fix: ip link set eth0 up\n"
+    assert err == "cannot listen on eth0: the interface is down; fix: ip link set eth0 up\n"
 
 
 # --- the sockets ------------------------------------------------------------------------------------------

@@ -155,4 +155,4 @@ def test_mininet_has_our_switches_and_topologies(capsys):
         (*APART, *mn, *options), capture_output=True, text=True, timeout=LIMIT_S, check=False
     )
     said = done.stdout + done.stderr
-    assert re.search(r"n1 heard n2 never, n3 until about \d+ s", said), said
+    assert re.search(r"n1: n2 never received, n3 received until about \d+ s", said), said

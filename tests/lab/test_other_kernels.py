@@ -25,7 +25,7 @@ pytest_plugins = "pytester"
 pytestmark = pytest.mark.lab
 
 NO_SUCH_HOOK = 7
-FIX = "fix: Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS"
+FIX = "fix: use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS"
 SCENARIO = """\
 scenario: a kernel that cannot do all of it
 source: a test
@@ -63,10 +63,10 @@ def test_what_the_kernel_refuses_is_told_with_its_cure_and_the_rest_runs(
     told = capsys.readouterr()
     assert code is ExitCode.HOST_CANNOT
     assert told.out.count(FIX) == 2
-    assert "silence of the kernel's own reports on eth0" in told.out
-    assert "losses of " in told.out
+    assert "block the kernel's membership reports on eth0" in told.out
+    assert "set the packet loss rules on " in told.out
     assert "old::plain [netns seed=1]  PASSED" in told.out
-    assert "1 passed, 2 impossible on this host" in told.err
+    assert "1 passed, 2 unsupported on this host" in told.err
     assert "internal error" not in told.err
 
 
@@ -83,9 +83,9 @@ def test_doctor_says_what_such_a_kernel_costs(capsys: pytest.CaptureFixture[str]
     cli.execute(["doctor"])
 
     told = capsys.readouterr().out
-    assert "NO   nftables egress hook (links that lose frames): the kernel refused" in told
+    assert "NO   nftables egress hook (frame loss on links): the kernel rejected" in told
     assert FIX in told
-    assert "nodes cannot have host:" in told
+    assert "nodes cannot use the 'host' key" in told
 
 
 @pytest.mark.usefixtures("without_egress_hook")
@@ -109,8 +109,8 @@ def test_a_kernel_without_a_kind_of_device_is_told_what_it_lacks(
 
     assert cli.execute(["run", f"{scenario}::plain"]) is ExitCode.HOST_CANNOT
     told = capsys.readouterr().out
-    assert "(bridge of sw1): Operation not supported" in told
-    assert "fix: a kernel with CONFIG_NET_NS" in told
+    assert "(create the bridge of sw1): Operation not supported" in told
+    assert "fix: use a kernel with CONFIG_NET_NS" in told
     assert cli.execute(["doctor"]) is ExitCode.HOST_CANNOT
     assert "modprobe veth bridge" in capsys.readouterr().out
 
@@ -124,7 +124,7 @@ def test_a_kernel_that_cannot_watch_processes_is_told_before_a_lab_is_built(
     monkeypatch.setattr(os, "pidfd_open", pidfd_open, raising=False)
 
     assert cli.execute(["run", f"{scenario}::plain"]) is ExitCode.HOST_CANNOT
-    assert "Function not implemented; fix: Linux 5.4 or newer" in capsys.readouterr().out
+    assert "Function not implemented; fix: use Linux 5.4 or newer" in capsys.readouterr().out
     assert not Path(".harness").exists()
     assert cli.execute(["doctor"]) is ExitCode.HOST_CANNOT
 
@@ -139,6 +139,6 @@ def test_a_refused_system_call_is_one_of_this_host_too(
 
     assert cli.execute(["run", f"{scenario}::plain"]) is ExitCode.HOST_CANNOT
 
-    assert "this host refused the lab: Protocol not supported; fix: " in capsys.readouterr().out
+    assert "a system call failed in the lab: Protocol not supported; fix: " in capsys.readouterr().out
     log = Path(".harness/old-plain-netns-1/lab.log").read_text(encoding="utf-8")
     assert "in open_sender" in log

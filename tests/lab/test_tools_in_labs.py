@@ -163,7 +163,7 @@ def test_a_port_that_is_taken_ends_a_tool_as_the_real_one(tmp_path):
     run = Run(tmp_path, one, two, duration="4s")
     assert [end["status"] for end in run.of("tool-ended", tool=8)] == [1, 1, 1]
     assert {said["text"] for said in run.of("tool-said", tool=8)} == {
-        "Can't open its sockets: Address already in use"
+        "Can't open sockets: Address already in use"
     }
     assert run.figures("unicast")["n1", "n2"] == (3, 3)
 

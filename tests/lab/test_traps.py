@@ -160,7 +160,7 @@ def test_frames_dropped_by_this_machines_queue_are_told_and_not_blamed_on_the_sc
     backlog = [record for record in records if isinstance(record, Impaired) and record.what == "backlog"]
     assert backlog, "the queue did not overflow"
     assert outcome.status is Status.INCONCLUSIVE
-    assert "this machine dropped" in outcome.verdicts[0].machine
+    assert "this host dropped" in outcome.verdicts[0].machine
 
 
 def test_a_stalled_loop_is_told_and_keeps_the_order_of_things(tmp_path):

@@ -72,9 +72,7 @@ expect:
 def test_a_linux_bridge_asks_at_its_own_seconds(tmp_path):
     """At this speed a lab in this machine's time refuses: the bridge asks once a second at most."""
     outcome = run_both(tmp_path, BRIDGE, backend="virtual")
-    assert "under the 1 s that can be held" in " ".join(
-        NetnsBackend().refusals(replace(outcome.plan, speed=100.0))
-    )
+    assert "below the minimum of 1 s" in " ".join(NetnsBackend().refusals(replace(outcome.plan, speed=100.0)))
 
 
 @pytest.mark.lab
@@ -186,7 +184,7 @@ def test_what_a_stalled_machine_spoilt_gets_its_verdict_in_virtual_time(tmp_path
     assert stalled
     assert (outcome.backend, outcome.status, outcome.impairments) == ("virtual", Status.PASSED, "")
     (remark,) = outcome.remarks
-    assert remark.startswith("run again in virtual time, because in the first run this machine was late by ")
+    assert remark.startswith("retried in virtual time because this host had scheduling delays of up to ")
 
 
 FORGETS = """\
@@ -226,10 +224,11 @@ def test_an_ordinary_user_needs_no_user_namespaces(tmp_path):
     done = ran(tmp_path, *command, "--backend", "virtual")
 
     assert refused.returncode == ExitCode.HOST_CANNOT, refused
-    assert "user namespaces are switched off" in refused.stdout
+    assert "user namespaces are disabled" in refused.stdout
     assert done.returncode == ExitCode.FAILED, done
     assert "mine::as-shipped [virtual seed=1]  FAILED  1 of 1 expectation" in done.stdout
-    assert "nobody asks: sw1 has never heard a query" in done.stdout
+    assert "sw1 has never received a query" in done.stdout
+    assert "no switch, router or host in the network runs an IGMP querier" in done.stdout
     assert "mine::querier-on [virtual seed=1]  PASSED  1 expectation" in done.stdout
 
 
@@ -251,7 +250,8 @@ def test_a_full_disk_is_named_with_its_cure(tmp_path, backend, disk, unwritten, 
     done = ran(tmp_path, *command, "mine.scenario.yaml", TMPDIR=str(tmp_path / "temporary"))
 
     assert done.returncode == ExitCode.HOST_CANNOT, done
-    assert f"{unwritten} cannot be written: No space left on device; fix: make room, or " in done.stdout
+    problem = f"{unwritten} cannot be written: No space left on device"
+    assert f"{problem}; fix: free some disk space, or " in done.stdout
     assert cure in done.stdout
 
 
@@ -270,7 +270,7 @@ def test_a_lab_that_takes_too_long_is_ended_and_the_next_one_runs(tmp_path, monk
         following = pool.wait("next")
 
     assert isinstance(slow.error, LabError)
-    assert "the lab did not end within " in str(slow.error)
+    assert "the lab timed out after " in str(slow.error)
     assert following.status is Status.PASSED, following
 
 

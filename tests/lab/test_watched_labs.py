@@ -30,7 +30,7 @@ def test_interrupting_ends_the_lab_and_leaves_the_terminal_as_it_was(tmp_path: P
     file = tmp_path / "long.scenario.yaml"
     file.write_text(LONG)
     with closing(Terminal("watch", str(file), "--folder", str(tmp_path))) as terminal:
-        terminal.wait_for("every member hears every sender")
+        terminal.wait_for("all members receive from all senders")
         terminal.press("\x03")
         terminal.wait_for("exit code 2\r\n[0-9a-f:]+\r\n")
         before, after = terminal.settings()

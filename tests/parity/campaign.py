@@ -78,7 +78,10 @@ def name_of(path: Path) -> str:
 
 
 def quirks_of(plan: Plan, found: tuple[Parting, ...]) -> tuple[str, ...]:
-    """The quirks of docs/internals/kernel-quirks.md that are not emulated, if they make every parting; else none."""
+    """Return the unemulated quirks that explain the divergences, or none if any divergence is unexplained.
+
+    The quirks are described in docs/internals/kernel-quirks.md.
+    """
     daemons = [one.name for one in plan.switches if one.data_plane is DataPlane.OPENVSWITCH]
     groups = {stream.name: str(stream.group) for stream in plan.streams}
     late = {_late_group(parting, daemons) for parting in found} - {""}

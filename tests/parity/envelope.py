@@ -48,7 +48,7 @@ _BLIP_S = 0.5
 _OPEN_VSWITCH_S = 5.0
 """The daemon counts whole seconds of a clock that is put forward, and ages what it has at its next turn."""
 _LATE_TIMERS = 0.125
-"""The kernel's bridge lets its timers fire up to an eighth of their interval late (docs/internals/kernel-quirks.md)."""
+"""Linux bridge timers fire up to an eighth of their interval late (docs/internals/kernel-quirks.md)."""
 
 Shuffled = TypeVar("Shuffled")
 Value = str | int | bool | None
