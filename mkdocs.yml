@@ -5,6 +5,7 @@ use_directory_urls: false # The pages also work when opened from disk.
 strict: true
 hooks: [docs/tools/site_hooks.py]
 theme: {name: readthedocs, highlightjs: false, navigation_depth: 2}
+extra_css: [docs/tools/site.css]
 validation: {omitted_files: warn, absolute_links: warn, unrecognized_links: warn, anchors: warn}
 not_in_nav: docs/internals/decisions/0*.md
 

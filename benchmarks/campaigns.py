@@ -16,7 +16,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.batch.dask_cluster import Cluster
 from multicast_harness.engine.runner import backends
 from multicast_harness.scenario.loader import load
@@ -58,7 +58,7 @@ def main() -> None:
         file = Path(folder, "no-querier.scenario.yaml")
         file.write_text(SCENARIO, encoding="utf-8")
         variant = load(file).variants[0]
-        ways = {"one core": Campaign(jobs=1), "all cores": Campaign(), "Dask": Campaign(cluster=cluster)}
+        ways = {"one core": Batch(jobs=1), "all cores": Batch(), "Dask": Batch(cluster=cluster)}
         print(f"{'predictions':<16}" + "".join(f"{way:>12}" for way in ways))
         for name, axes in TABLES.items():
             question = Question(variant=variant, axes=read_axes(axes))

@@ -120,9 +120,9 @@ class CountedLab(Lab):
         """The interface counters, summed over all nodes."""
         self.busy = 0.0
 
-    def walk(self) -> None:
+    def run_timeline(self) -> None:
         self._loop.call_at(self._clock.real(self._from_s), self._begin)
-        super().walk()
+        super().run_timeline()
         self._end()
 
     def _begin(self) -> None:

@@ -29,7 +29,7 @@ from multicast_harness.plan.build import build
 from multicast_harness.scenario.loader import LoadedVariant, files, load
 from multicast_harness.scenario.model import VariantRole
 from multicast_harness.scenario.source import Mapping, Node, Scalar, Sequence, duration, parse, put, to_data
-from multicast_harness.workflows.fix.search import Found, changed, search
+from multicast_harness.workflows.fix.search import SearchResult, apply_changes, find_fixes
 
 FOLDER = Path(__file__).parents[1] / "scenarios"
 Place = tuple[str, ...]
@@ -62,7 +62,7 @@ class Row:
     name: str
     remedy: Remedy
     changes: int
-    found: Found
+    found: SearchResult
 
     @property
     def is_healed(self) -> bool:
@@ -87,7 +87,7 @@ def row(name: str, fault: LoadedVariant, fixes: list[LoadedVariant], within_s: f
     typed = [places for places in differs.values() if remedy(places) is Remedy.CONFIGURATION]
     others = [remedy(places) for places in differs.values()]
     for fix in fixes:
-        found = search(fault, build(fault), expect=promises(fault, fix), within_s=within_s)
+        found = find_fixes(fault, build(fault), expect=promises(fault, fix), within_s=within_s)
         if found.fixes:
             break
     return Row(
@@ -143,7 +143,7 @@ def _expecting(fix: LoadedVariant, expectations: tuple[Node, ...]) -> LoadedVari
 
 def _keeps(fault: LoadedVariant, expect: LoadedVariant) -> bool:
     try:
-        return predict(build(changed(fault, (), expect))).outcome.status is Status.PASSED
+        return predict(build(apply_changes(fault, (), expect))).outcome.status is Status.PASSED
     except HarnessError:  # the expectations refer to something that the fault variant lacks
         return False
 
@@ -208,7 +208,7 @@ expect: [{{{expected}}}]
         path.write_text(text, encoding="utf-8")
         (variant,) = load(path).variants
     began_s = time.monotonic()
-    found = search(variant, build(variant), within_s=within_s)
+    found = find_fixes(variant, build(variant), within_s=within_s)
     first = "none" if found.first_s is None else f"{found.first_s:.1f} s"
     all_s = time.monotonic() - began_s
     size = f"{switches} switches, {nodes} nodes"

@@ -32,7 +32,7 @@ from pathlib import Path
 
 from multicast_harness.analysis.observations.model import Record
 from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.engine.model.simulation import World
+from multicast_harness.engine.model.simulation import Simulation
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.types.model import Plan
 
@@ -69,7 +69,7 @@ def measure_model(given: argparse.Namespace) -> dict[str, float]:
     plan = planned(given.measure, given.profile, given.hours)
     planned_s = time.process_time()
     records: list[Record] = []
-    world = World(plan, records.append)
+    world = Simulation(plan, records.append)
     world.run()
     ran_s = time.process_time()
     judge(plan, records)

@@ -18,7 +18,7 @@ import sys
 import time
 from contextlib import nullcontext
 
-from multicast_harness.engine.common.priority import ahead_of_others, may_go_first
+from multicast_harness.engine.common.priority import can_raise_priority, raised_priority
 
 EVERY_S = 0.002
 
@@ -40,7 +40,7 @@ def measure(how: str, seconds: float) -> list[float]:
     if how == "nice":
         os.setpriority(os.PRIO_PROCESS, 0, -20)
     try:
-        with ahead_of_others() if how == "lab" else nullcontext():
+        with raised_priority() if how == "lab" else nullcontext():
             return lateness_s(seconds)
     finally:
         os.setpriority(os.PRIO_PROCESS, 0, before)
@@ -51,7 +51,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=3.0)
     given = parser.parse_args()
-    if not may_go_first():
+    if not can_raise_priority():
         sys.exit("not permitted to raise the scheduling priority; run this benchmark as root")
     found: dict[str, list[float]] = {"plain": [], "nice": [], "lab": []}
     loops = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(os.cpu_count() or 1)]

@@ -34,12 +34,12 @@ from multicast_harness.engine.netns.links.fabric import Fabric, HostSpec, Switch
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.userns import isolate
 from multicast_harness.net.protocols.probes.omping import Omping, OmpingConfig, Peer
-from multicast_harness.net.protocols.probes.program import Answered, Asked, Event, Program
+from multicast_harness.net.protocols.probes.program import AnswerReceived, Event, Program, RequestSent
 from multicast_harness.net.protocols.probes.ssmping import SsmpingClient
 from multicast_harness.net.protocols.probes.ssmping_config import SsmpingConfig, SsmpingServerConfig
 from multicast_harness.net.protocols.probes.ssmping_server import SsmpingServer
 from multicast_harness.net.sockets.driver import Driver
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.sockets.packet import grow_buffer
 
@@ -58,9 +58,9 @@ class Count:
 
     def __call__(self, effect: Event, at_s: float) -> None:
         del at_s
-        if isinstance(effect, Asked):
+        if isinstance(effect, RequestSent):
             self.asked += 1
-        elif isinstance(effect, Answered):
+        elif isinstance(effect, AnswerReceived):
             self.answered += 1
 
 
@@ -123,7 +123,7 @@ def drive(net: Fabric, programs: dict[str, Program], count: Count) -> None:
         waiting: list[Driver] = []
         for name, program in programs.items():
             with inside(net.host_fd(name)):
-                driver = Driver(program, loop, count, via=Via(index=2))
+                driver = Driver(program, loop, count, via=InterfaceSelector(index=2))
             stack.callback(driver.close)
             for sock in (driver.sockets.own, driver.sockets.group):
                 if sock is not None:

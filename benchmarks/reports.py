@@ -29,7 +29,7 @@ from multicast_harness.engine.runner.predict import predict
 from multicast_harness.engine.runner.stored_runs import load
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.reporting.html.grid import Result, grid_of, result_of
+from multicast_harness.reporting.html.grid import Result, render_grid, result_of
 from multicast_harness.reporting.html.report import Run, report
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
@@ -121,7 +121,7 @@ def main() -> None:
         print(f"  mcast report took {asked_s:.3f} s; {(folder / 'one.html').stat().st_size / 1e3:.0f} kB")
         results = tuple(many(given.results, given.failed))
         began_s = time.perf_counter()
-        page = grid_of(results, title=f"{len(results)} runs")
+        page = render_grid(results, title=f"{len(results)} runs")
         took_s = time.perf_counter() - began_s
         file = folder / "many.html"
         file.write_text(page, encoding="utf-8")

@@ -3,7 +3,13 @@
 import heapq
 from itertools import count
 
-from multicast_harness.net.protocols.probes.program import Ended, Endpoint, Incoming, Join, Transmit
+from multicast_harness.net.protocols.probes.program import (
+    Endpoint,
+    IncomingDatagram,
+    Join,
+    ProgramExited,
+    Transmit,
+)
 
 DELAY_S = 0.001
 
@@ -57,7 +63,7 @@ class Network:
                     self._carry(node, effect.payload, effect.to)
                 case Join():
                     node.joined.add((effect.group, effect.source))
-                case Ended():
+                case ProgramExited():
                     node.status = effect.status
                     node.runs = False
 
@@ -73,7 +79,9 @@ class Network:
             if self.lose(sender, node, to, payload, self.now):
                 continue
             hops = sender.hops - self.hops_lost
-            datagram = Incoming(payload=self.damage(payload), sender=source, by_group=by_group, hops=hops)
+            datagram = IncomingDatagram(
+                payload=self.damage(payload), sender=source, by_group=by_group, hops=hops
+            )
             for _ in range(self.copies(sender, node, to, payload, self.now)):
                 self.at(self.now + DELAY_S, lambda node=node, datagram=datagram: self._give(node, datagram))
 

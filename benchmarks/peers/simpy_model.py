@@ -86,14 +86,14 @@ class Host(Device):
         read = Dialect.IGMP.parse(frame)
         if read is None:
             return
-        due_s = self.machine.hear_again(read, self.env.now)
+        due_s = self.machine.receive_repeated_query(read, self.env.now)
         if due_s is not None:
             self.wake_at(due_s)
-        elif self.machine.hear(read, self.env.now):
+        elif self.machine.receive_parsed(read, self.env.now):
             self.wake_at(self.machine.next_deadline())
 
     def tick(self) -> None:
-        frame = self.machine.answer_again(self.env.now)
+        frame = self.machine.answer_repeated_query(self.env.now)
         if frame is None:
             self.obey(self.machine.tick(self.env.now))
         else:
@@ -113,7 +113,7 @@ class Router(Device):
 
     def receive(self, port: str, frame: bytes) -> None:
         read = Dialect.IGMP.parse(frame)
-        if read is not None and not self.machine.answered(read, port):
+        if read is not None and not self.machine.receive_confirmation(read, port):
             self.obey(self.machine.receive(port, frame, self.env.now))
 
     def tick(self) -> None:

@@ -19,7 +19,7 @@ from multicast_harness.analysis.verdicts.judge import judge
 from multicast_harness.engine.runner import plan_file
 from multicast_harness.engine.runner.folder import PLAN
 from multicast_harness.errors import ExitCode
-from multicast_harness.reporting.timeline.builder import tell
+from multicast_harness.reporting.timeline.builder import build_timeline
 from multicast_harness.reporting.tui.screen import Frame
 from multicast_harness.reporting.tui.snapshot import Ports
 from rich.console import Console
@@ -76,7 +76,7 @@ def screenshot_report(browser: str, run_folder: Path, image: Path) -> None:
 def screenshot_watch(run_folder: Path, at_s: float, image: Path) -> None:
     """Save the screen of ``mcast watch``, paused at the given time, as an SVG file."""
     plan, records = plan_file.load(run_folder / PLAN), read(run_folder)
-    timeline = tell(plan, records, judge(plan, records))
+    timeline = build_timeline(plan, records, judge(plan, records))
     console = Console(file=io.StringIO(), record=True, width=110, height=24, color_system="truecolor")
     console.print(Frame(story=timeline, ports=Ports(plan), at_s=at_s, pace=0.0, live=False))
     svg = console.export_svg(title="mcast watch", unique_id="watch")

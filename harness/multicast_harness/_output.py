@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from multicast_harness._files import is_stream, write_atomically
-from multicast_harness.errors import ExitCode, HostError, unwritten
+from multicast_harness.errors import ExitCode, HostError, write_error
 
 _HEAD_SIZE = 4096
 
@@ -92,7 +92,7 @@ def write_output(
     except BrokenPipeError:
         raise
     except OSError as error:
-        raise unwritten(path, error, option=f"{option} FILE" if option else "") from error
+        raise write_error(path, error, option=f"{option} FILE" if option else "") from error
 
 
 def _is_replaceable(path: Path, kind: Kind) -> bool:

@@ -84,7 +84,7 @@ class HostError(HarnessError):
         super().__init__(f"{missing}; fix: {cure}")
 
 
-def unwritten(what: object, error: OSError, *, option: str = "--folder DIR") -> HostError:
+def write_error(what: object, error: OSError, *, option: str = "--folder DIR") -> HostError:
     """Return the error for a file that could not be created or written.
 
     ``option`` is how the user of this command chooses another location, such as ``-o FILE``. The default
@@ -100,7 +100,7 @@ class LabError(HarnessError):
     """Raised when building or running a lab fails. The message names the step and the last observation."""
 
 
-class RuleRefusedError(LabError):
+class RuleRejectedError(LabError):
     """Raised when a firewall tool on this host rejects one of the user's rules."""
 
     exit_code = ExitCode.BAD_INPUT

@@ -15,7 +15,7 @@ class UnknownNameError(HarnessError):
     exit_code = ExitCode.BAD_INPUT
 
 
-def meant(word: str, names: Iterable[str], what: str) -> str:
+def resolve_name(word: str, names: Iterable[str], what: str) -> str:
     """Return the name that equals ``word``, or else the only name that starts with it.
 
     ``what`` is the noun for error messages, such as "node". Raises UnknownNameError.
@@ -27,15 +27,17 @@ def meant(word: str, names: Iterable[str], what: str) -> str:
     if len(begun) == 1:
         return begun[0]
     if begun:
-        raise UnknownNameError(f'"{word}" is ambiguous and matches {listed(begun)}; use a longer prefix')
+        raise UnknownNameError(
+            f'"{word}" is ambiguous and matches {format_names(begun)}; use a longer prefix'
+        )
     from difflib import get_close_matches  # noqa: PLC0415  needed only for a mistyped name
 
     close = get_close_matches(word, known, n=1)
     guess = f'did you mean "{close[0]}"? ' if close else ""
-    raise UnknownNameError(f'unknown {what} "{word}"; {guess}available names: {listed(known)}')
+    raise UnknownNameError(f'unknown {what} "{word}"; {guess}available names: {format_names(known)}')
 
 
-def listed(names: Iterable[str]) -> str:
+def format_names(names: Iterable[str]) -> str:
     """Join names with commas. A long list is truncated and ends with the number of omitted names."""
     known = list(names)
     more = len(known) - _MAX_LISTED

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.data import device_data
 from multicast_harness.ingest.configs.read import read
 
@@ -25,7 +25,7 @@ def outcome(case: str) -> str:
     assert found is not None, "its platform is not recognised"
     lines = {
         fate.value: [f"{line.number}: {line.text.strip()}" for line, was, _ in found.ledger if was is fate]
-        for fate in (Fate.USED, Fate.NOT_UNDERSTOOD)
+        for fate in (LineStatus.USED, LineStatus.NOT_UNDERSTOOD)
     }
     data = {"device": device_data(found.device), "lines": lines}
     return yaml.safe_dump(data, sort_keys=False, default_flow_style=False, width=110, allow_unicode=True)

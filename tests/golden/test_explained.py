@@ -12,7 +12,7 @@ from multicast_harness.analysis.explanation import explain, lines
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.engine.runner.predict import predict
 from multicast_harness.plan.build import build_all
-from multicast_harness.plan.workloads.probe_replies import answers_of
+from multicast_harness.plan.workloads.probe_replies import all_reply_streams
 
 ROOT = Path(__file__).parents[2]
 FILE = Path(__file__).parent / "explained.txt"
@@ -70,7 +70,7 @@ def one(case: tuple[str, str, str, str, float]) -> str:
     file, _, variant = name.partition("::")
     plans = build_all(ROOT / "scenarios" / f"{file}.scenario.yaml")
     plan = next(plan for plan in plans if plan.variant == variant)
-    streams = (*plan.streams, *answers_of(plan))
+    streams = (*plan.streams, *all_reply_streams(plan))
     stream = next(stream for stream in streams if stream.name == stream_name)
     found = explain(History(predict(plan).records, plan), stream, sender, receiver, at_s)
     return "\n".join((f"# {name}", *lines(found), ""))

@@ -11,7 +11,7 @@ from multicast_harness.engine.netns.linux.nft import NFPROTO_BRIDGE, attributes,
 from multicast_harness.engine.netns.switches.data_plane import TABLE, DataPlane
 from multicast_harness.engine.netns.switches.forwarding import LAYERS, Entry, Layer, SetName
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from multicast_harness.net.wire.membership import Address
 from pyroute2.netlink.nfnetlink.nftsocket import NFT_MSG_GETSETELEM, nft_set_elem_list_msg
 
@@ -29,7 +29,7 @@ class ReadablePlane(DataPlane):
                     sources.setdefault((group, port), []).append(source)
             for port, (group,) in self._entries(layer, SetName.MEMBERS):
                 refused = sources.pop((group, port), [])
-                found[group, port] = SourceFilter(sources=tuple(sorted(refused))) if refused else EVERY_SOURCE
+                found[group, port] = SourceFilter(sources=tuple(sorted(refused))) if refused else ANY_SOURCE
             for entry, wanted in sources.items():
                 found[entry] = SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(wanted)))
         return found

@@ -16,7 +16,7 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import Record, TableLine
+from multicast_harness.analysis.observations.model import Record, TableUpdate
 from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.recording.clock import Clock
 from multicast_harness.errors import LabError
@@ -126,7 +126,7 @@ class Cable:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Ask:
-    """A switch's own querier is switched on with this address, or off. ``quiet_s`` as of ``Say``."""
+    """A switch's own querier is switched on with this address, or off. ``quiet_s`` as of ``OutputLine``."""
 
     switch: str
     address: IPv4Address | None
@@ -156,7 +156,7 @@ class Tables:
 
     def take(self, record: Record) -> None:
         """Follow the lines of tables; other records say nothing of them."""
-        if not isinstance(record, TableLine):
+        if not isinstance(record, TableUpdate):
             return
         if record.table == "querier":
             if record.present:

@@ -4,7 +4,7 @@ import textwrap
 from collections import Counter
 
 import pytest
-from multicast_harness.analysis.observations.model import Acted, Igmp, TableLine
+from multicast_harness.analysis.observations.model import Igmp, StepExecuted, TableUpdate
 from multicast_harness.analysis.observations.record import read
 from multicast_harness.analysis.verdicts.judge import Status
 from multicast_harness.engine.runner.pool import Pool
@@ -103,7 +103,7 @@ def test_a_lost_trunk_is_replaced_in_every_vlan_and_each_switch_is_told_in_each(
     apart = "  - {deliver: all, by: unicast, senders: a, to: b, result: none}\n"
     folder = ran(tmp_path, RING.format(change=change) + EACH_VLAN + apart)
     records = list(read(folder))
-    told = [record for record in records if isinstance(record, Acted) and "topology" in record.text]
+    told = [record for record in records if isinstance(record, StepExecuted) and "topology" in record.text]
     assert Counter(device for one in told for device in one.devices) == dict.fromkeys(DOMAINS, 2)
 
 
@@ -175,7 +175,7 @@ def test_a_forged_hello_makes_a_router_port_for_as_long_as_it_holds(tmp_path, le
           - {{load: n2, stream: one, from: 113s, at_most: 0%}}
         """,
     )
-    lines = [r for r in read(folder) if isinstance(r, TableLine) and r.table == "router-port"]
+    lines = [r for r in read(folder) if isinstance(r, TableUpdate) and r.table == "router-port"]
     moments = [(line.port, line.present, round(line.at_s, -1)) for line in lines]
     assert moments == ([] if port is None else [(port, True, 10), (port, False, 110)])
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from multicast_harness.analysis.comparison.compare import compare
 from multicast_harness.analysis.comparison.model import Agreement
-from multicast_harness.analysis.observations.model import TableLine
+from multicast_harness.analysis.observations.model import TableUpdate
 from multicast_harness.analysis.observations.record import read
 from multicast_harness.engine.runner.pool import Pool
 from multicast_harness.engine.runner.session import RunRequest
@@ -50,9 +50,9 @@ def test_a_lab_whose_switch_forgot_a_member_is_not(outcomes):
     first, second = outcomes
     records = read(second.folder)
     gone = next(
-        one for one in records if isinstance(one, TableLine) and one.switch == "sw2" and one.port == "p1"
+        one for one in records if isinstance(one, TableUpdate) and one.switch == "sw2" and one.port == "p1"
     )
-    lost = TableLine(at_s=120.0, switch="sw2", table="member", present=False, port="p1", group=gone.group)
+    lost = TableUpdate(at_s=120.0, switch="sw2", table="member", present=False, port="p1", group=gone.group)
     found = compare(first.plan, read(first.folder), (*records, lost))
     assert found.agreement is Agreement.DIFFERENT
     assert (found.first.hop, found.first.at_s) == ("sw2", 120.0)

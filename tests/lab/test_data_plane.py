@@ -18,7 +18,7 @@ from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness.engine.netns.linux.userns import has_capabilities
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter, Unregistered
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Unregistered
 from multicast_harness.net.protocols.snooping_config import ForwardingSettings, Lookup
 from multicast_harness.net.protocols.storm_control import PortLimit
 from multicast_harness.net.sockets.bpf import CONTROL_FRAMES
@@ -81,7 +81,7 @@ A6, B6, C6 = "fd00::1", "fd00::8", "fd00::9"
 TABLES = {
     "sources": Rules(
         members=entries(
-            ("239.1.1.1", "p2", EVERY_SOURCE),
+            ("239.1.1.1", "p2", ANY_SOURCE),
             ("239.1.1.1", "p3", exclude(A, B)),
             ("239.1.1.1", "p4", include(A)),
             ("239.1.1.2", "p4", include(B, C)),
@@ -110,13 +110,13 @@ TABLES = {
         },
     ),
     "unregistered to router ports": Rules(
-        members=entries(("239.1.1.1", "p2", EVERY_SOURCE)),
+        members=entries(("239.1.1.1", "p2", ANY_SOURCE)),
         routers={(Dialect.IGMP, "p3"): True, (Dialect.MLD, "p4"): True},
         unregistered=Unregistered.ROUTER_PORTS,
         wanted={(A, "239.1.1.1"): {"p2", "p3"}, (A, "239.9.9.9"): {"p3"}},
     ),
     "groups of the link always flood, and without snooping all do": Rules(
-        members=entries(("239.1.1.1", "p2", EVERY_SOURCE)),
+        members=entries(("239.1.1.1", "p2", ANY_SOURCE)),
         wanted={
             (A, "224.0.0.1"): ALL,
             (A, "224.0.0.251"): ALL,
@@ -138,7 +138,7 @@ TABLES = {
         members=entries(
             ("239.1.1.1", "p2", exclude(A)),
             ("225.129.1.1", "p3", include(B)),
-            ("239.2.2.2", "p4", EVERY_SOURCE),
+            ("239.2.2.2", "p4", ANY_SOURCE),
         ),
         routers={(Dialect.MLD, "p4"): True},
         lookup=Lookup.MAC,
@@ -155,7 +155,7 @@ TABLES = {
         },
     ),
     "MAC addresses, unregistered flood": Rules(
-        members=entries(("239.1.1.1", "p2", EVERY_SOURCE)),
+        members=entries(("239.1.1.1", "p2", ANY_SOURCE)),
         routers={(Dialect.IGMP, "p3"): True},
         lookup=Lookup.MAC,
         unregistered=Unregistered.FLOOD,
@@ -164,7 +164,7 @@ TABLES = {
     "IPv6 sources": Rules(
         dialect=Dialect.MLD,
         members=entries(
-            ("ff15::1", "p2", EVERY_SOURCE),
+            ("ff15::1", "p2", ANY_SOURCE),
             ("ff15::1", "p3", exclude(A6, B6)),
             ("ff15::1", "p4", include(A6)),
             ("ff35::2", "p4", include(B6)),
@@ -255,7 +255,7 @@ def test_a_filter_can_change_and_be_told_again(scene: tuple[Stage, ReadablePlane
         (include(), [set(), set()]),
         (exclude(A), [set(), {"p2"}]),
         (exclude(B), [{"p2"}, set()]),
-        (EVERY_SOURCE, [{"p2"}, {"p2"}]),
+        (ANY_SOURCE, [{"p2"}, {"p2"}]),
         (None, [set(), set()]),
         (None, [set(), set()]),
     ]
@@ -338,7 +338,7 @@ def test_the_tap_sees_what_the_control_plane_reads(scene: tuple[Stage, ReadableP
 def test_nft_prints_the_tables_of_both_families(scene: tuple[Stage, ReadablePlane]) -> None:
     on, plane = scene
     members = entries(
-        ("239.1.1.1", "p2", exclude(A)), ("ff15::1", "p3", include(A6)), ("ff15::2", "p4", EVERY_SOURCE)
+        ("239.1.1.1", "p2", exclude(A)), ("ff15::1", "p3", include(A6)), ("ff15::2", "p4", ANY_SOURCE)
     )
     with told(plane, members, {(Dialect.MLD, "p4"): True}):
         plane.set_mode(
@@ -514,7 +514,7 @@ def test_ten_thousand_entries_change_at_once_and_nobody_who_stays_misses_a_frame
 ) -> None:
     on, plane = scene
     groups = [IPv4Address("239.2.0.0") + number for number in range(3500)]
-    before: Members = {(group, port): EVERY_SOURCE for group in groups for port in sorted(ALL)}
+    before: Members = {(group, port): ANY_SOURCE for group in groups for port in sorted(ALL)}
     after: Members = {entry: include("10.0.0.1") for entry in before}
     datagram = frame("10.0.0.1", str(groups[-1]), b"datagram")
     if room is not None:

@@ -26,7 +26,7 @@ from multicast_harness.engine.netns.linux.netlink import NetlinkSocket, RefusedE
 from multicast_harness.engine.netns.linux.userns import has_capabilities
 from multicast_harness.errors import LabError
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, Unregistered
+from multicast_harness.net.protocols.effects import ANY_SOURCE, Unregistered
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
 from read_back import ReadablePlane
 from specs import host
@@ -308,12 +308,12 @@ def test_sets_decide_which_ports_hear_a_group() -> None:
         assert people.hearers("n1", GROUP) == ["n2", "n3", "n4"]
         plane.set_mode(Dialect.IGMP, snooping=True, unregistered=Unregistered.DROP)
         assert people.hearers("n1", GROUP) == []
-        plane.apply({(GROUP, "p2"): EVERY_SOURCE, (GROUP, "p3"): EVERY_SOURCE})
+        plane.apply({(GROUP, "p2"): ANY_SOURCE, (GROUP, "p3"): ANY_SOURCE})
         assert people.hearers("n1", GROUP) == ["n2", "n3"]
         assert people.hearers("n1", OTHER_GROUP) == []
-        plane.apply({(GROUP, "p2"): None, (GROUP, "p4"): EVERY_SOURCE})
+        plane.apply({(GROUP, "p2"): None, (GROUP, "p4"): ANY_SOURCE})
         assert people.hearers("n1", GROUP) == ["n3", "n4"]
-        assert plane.members() == {(GROUP, "p3"): EVERY_SOURCE, (GROUP, "p4"): EVERY_SOURCE}
+        assert plane.members() == {(GROUP, "p3"): ANY_SOURCE, (GROUP, "p4"): ANY_SOURCE}
         plane.set_mode(Dialect.IGMP, snooping=False, unregistered=Unregistered.DROP)
         assert people.hearers("n1", GROUP) == ["n2", "n3", "n4"]
 
@@ -331,7 +331,7 @@ def test_router_ports_and_unregistered_groups(
 ) -> None:
     with four_hosts() as fabric, emulated(fabric) as plane, party(fabric, 4) as people:
         plane.set_mode(Dialect.IGMP, snooping=True, unregistered=unregistered)
-        plane.apply({(GROUP, "p2"): EVERY_SOURCE}, {(Dialect.IGMP, "p4"): True})
+        plane.apply({(GROUP, "p2"): ANY_SOURCE}, {(Dialect.IGMP, "p4"): True})
         assert people.hearers("n1", GROUP) == ["n2", "n4"]
         assert people.hearers("n1", OTHER_GROUP) == hear_unregistered
         assert plane.routers() == {(Dialect.IGMP, "p4")}
@@ -372,10 +372,10 @@ def test_igmp_reaches_the_tap_on_the_port_and_no_further() -> None:
 def test_more_members_than_one_message_holds() -> None:
     members = [(IPv4Address("239.1.0.0") + number, f"p{number % 7}") for number in range(2500)]
     with four_hosts() as fabric, emulated(fabric) as plane:
-        plane.apply(dict.fromkeys(members, EVERY_SOURCE))
-        assert plane.members() == dict.fromkeys(members, EVERY_SOURCE)
-        plane.apply(dict.fromkeys(members[:2400]) | dict.fromkeys(members[2399:], EVERY_SOURCE))
-        assert plane.members() == dict.fromkeys(members[2399:], EVERY_SOURCE)
+        plane.apply(dict.fromkeys(members, ANY_SOURCE))
+        assert plane.members() == dict.fromkeys(members, ANY_SOURCE)
+        plane.apply(dict.fromkeys(members[:2400]) | dict.fromkeys(members[2399:], ANY_SOURCE))
+        assert plane.members() == dict.fromkeys(members[2399:], ANY_SOURCE)
         plane.apply(dict.fromkeys(members))
         assert plane.members() == {}
         assert plane.groups() == frozenset()
@@ -384,7 +384,7 @@ def test_more_members_than_one_message_holds() -> None:
 def test_nft_prints_the_data_plane_as_it_was_meant() -> None:
     with four_hosts() as fabric, emulated(fabric) as plane:
         plane.set_mode(Dialect.IGMP, snooping=True, unregistered=Unregistered.FLOOD)
-        plane.apply({(GROUP, "p2"): EVERY_SOURCE}, {(Dialect.IGMP, "p4"): True})
+        plane.apply({(GROUP, "p2"): ANY_SOURCE}, {(Dialect.IGMP, "p4"): True})
         with inside(fabric.switch_fd("sw1")):
             try:
                 text = subprocess.run(
@@ -404,9 +404,9 @@ def test_a_refused_change_names_the_reason_and_changes_nothing() -> None:
     with four_hosts() as fabric:
         plane = ReadablePlane(fabric.switch_fd("sw1"))
         with pytest.raises(RefusedError, match="No such file or directory"):
-            plane.apply({(GROUP, "p1"): EVERY_SOURCE})
+            plane.apply({(GROUP, "p1"): ANY_SOURCE})
         plane.install()
-        plane.apply({(GROUP, "p1"): EVERY_SOURCE})
+        plane.apply({(GROUP, "p1"): ANY_SOURCE})
         assert plane.groups() == {GROUP}
         plane.close()
 

@@ -18,10 +18,10 @@ from multicast_harness.engine.netns.linux.userns import has_capabilities
 from multicast_harness.errors import ExitCode
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.listening.frames import read
-from multicast_harness.net.sockets.groups import Via, change_membership
+from multicast_harness.net.sockets.groups import InterfaceSelector, change_membership
 from multicast_harness.net.sockets.interfaces import interfaces
 from multicast_harness.net.sockets.memberships import memberships
-from multicast_harness.net.sockets.sniffer import Ear
+from multicast_harness.net.sockets.sniffer import Sniffer
 from multicast_harness.net.wire import ethernet, ipv4
 from multicast_harness.net.wire.membership import Query, Report
 from specs import host
@@ -167,7 +167,7 @@ def test_a_flooded_group_and_one_that_was_asked_for():
     with lab() as fabric, sender(fabric, "n2") as sock:
         with inside(fabric.host_fd("n1")):
             member = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-            change_membership(member, GROUP, Via(address=IPv4Address("10.0.0.1")), joined=True)
+            change_membership(member, GROUP, InterfaceSelector(address=IPv4Address("10.0.0.1")), joined=True)
         with member:
             process = listener(fabric, "-4", "--for", "2s", "--json")
             code, out, _ = send_while(process, sock, data(GROUP), data(OTHER))
@@ -255,7 +255,7 @@ def test_an_interface_that_is_down():
 
 
 def drain(ear, sock):
-    return [heard.frame for heard in ear.heard(sock)]
+    return [heard.frame for heard in ear.read_frames(sock)]
 
 
 def test_each_frame_comes_to_one_of_the_two_sockets_and_unicast_to_none():
@@ -273,7 +273,7 @@ def test_each_frame_comes_to_one_of_the_two_sockets_and_unicast_to_none():
     ]
     with lab() as fabric, sender(fabric, "n2") as sock:
         with inside(fabric.host_fd("n1")):
-            ear = Ear("eth0")
+            ear = Sniffer("eth0")
         try:
             for frame in (*messages, data(GROUP), bytes(unicast)):
                 sock.send(frame)
@@ -286,7 +286,7 @@ def test_each_frame_comes_to_one_of_the_two_sockets_and_unicast_to_none():
 def test_a_flood_of_data_is_counted_and_leaves_queries_alone():
     with lab() as fabric, sender(fabric, "n2") as sock:
         with inside(fabric.host_fd("n1")):
-            ear = Ear("eth0")
+            ear = Sniffer("eth0")
         try:
             frame, limit_s = data(GROUP), time.monotonic() + LIMIT_S
             while not ear.lost_data and time.monotonic() < limit_s:

@@ -19,7 +19,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
 import pytest
-from multicast_harness.engine.common.priority import ahead_of_others
+from multicast_harness.engine.common.priority import raised_priority
 from multicast_harness.engine.netns.links.fabric import Fabric
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.userns import has_capabilities
@@ -105,7 +105,7 @@ class Stage:
         """
         often = ("-E", "-w", "0", "-F", "-i", "0.25", "-c", str(count))
         processes = self.run_all(*often, *words, addresses=addresses)
-        with ahead_of_others([process.pid for process in processes]):
+        with raised_priority([process.pid for process in processes]):
             for process in processes:
                 process.wait_for("given amount of query messages was sent", times=2)
         for process in processes:
@@ -272,7 +272,7 @@ def test_the_kernel_keeps_back_what_begins_otherwise(stage, size):
     with inside(stage.fabric.host_fd("n2")):
         mouth = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     with ear, mouth:
-        bpf.install(ear, bpf.beginning(wanted))
+        bpf.install(ear, bpf.prefix_filter(wanted))
         ear.bind((ADDRESSES[0], 4321))
         ear.settimeout(LIMIT_S)
         for data in (*others, wanted[:-1], wanted, wanted + b" and more"):

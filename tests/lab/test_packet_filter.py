@@ -104,10 +104,10 @@ def differences(stage, commands):
     stage.set_rules(commands)
     evaluator = HostFirewall.of(commands, ADDRESSES)
     return [
-        (direction.value, packet, passed, evaluator.rule(direction, packet))
+        (direction.value, packet, passed, evaluator.evaluate(direction, packet))
         for direction, packets in PACKETS.items()
         for packet, passed in zip(packets, stage.passed(direction, packets), strict=True)
-        if passed is not evaluator.rule(direction, packet).passes
+        if passed is not evaluator.evaluate(direction, packet).passes
     ]
 
 
@@ -487,7 +487,7 @@ def test_fragments_meet_rules_where_they_are_not_put_together_yet(stage, text):
     stage.set_rules(commands)
     evaluator = HostFirewall.of(commands, ADDRESSES)
     for packet in IN_PIECES:
-        assert stage.passed_in_pieces(packet) is evaluator.rule(Direction.IN, packet).passes, packet
+        assert stage.passed_in_pieces(packet) is evaluator.evaluate(Direction.IN, packet).passes, packet
 
 
 @pytest.fixture(scope="module")
@@ -519,4 +519,4 @@ def test_fragments_meet_nft(stage, finds_ports_in_later_fragments, rule, hook):
     first_decides = "port" in rule and not finds_ports_in_later_fragments
     for packet in IN_PIECES:
         ruled = replace(packet, fragments=()) if first_decides else packet
-        assert stage.passed_in_pieces(packet) is evaluator.rule(Direction.IN, ruled).passes, packet
+        assert stage.passed_in_pieces(packet) is evaluator.evaluate(Direction.IN, ruled).passes, packet

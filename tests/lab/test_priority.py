@@ -4,7 +4,7 @@ import os
 import subprocess
 
 import pytest
-from multicast_harness.engine.common.priority import ahead_of_others, may_go_first
+from multicast_harness.engine.common.priority import can_raise_priority, raised_priority
 
 pytestmark = pytest.mark.lab
 
@@ -21,10 +21,10 @@ def rank(process):
 
 
 def test_a_lab_and_its_programs_go_first_and_then_as_before(program):
-    if not may_go_first():
+    if not can_raise_priority():
         pytest.skip("this host lets only root set priorities")
     before = rank(0), rank(program)
-    with ahead_of_others((program,)):
+    with raised_priority((program,)):
         for process in (0, program):
             policy, nice = rank(process)
             assert policy == os.SCHED_RR or nice == -20
@@ -34,7 +34,7 @@ def test_a_lab_and_its_programs_go_first_and_then_as_before(program):
 def test_a_program_that_has_ended_does_no_harm():
     with subprocess.Popen(["true"]) as ended:
         ended.wait()
-        with ahead_of_others((ended.pid,)):
+        with raised_priority((ended.pid,)):
             pass
 
 
@@ -45,6 +45,6 @@ def test_who_may_not_goes_on_as_any_other(program, monkeypatch):
     before = rank(0)
     monkeypatch.setattr(os, "sched_setscheduler", refuse)
     monkeypatch.setattr(os, "setpriority", refuse)
-    assert not may_go_first()
-    with ahead_of_others((program,)):
+    assert not can_raise_priority()
+    with raised_priority((program,)):
         assert rank(0) == before

@@ -13,17 +13,17 @@ from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.sockets import INTERFACE_INDEX
 from multicast_harness.engine.netns.linux.userns import has_capabilities
 from multicast_harness.net.protocols.probes.program import (
-    Ended,
     Endpoint,
-    Incoming,
+    IncomingDatagram,
     Join,
     Leave,
-    Say,
-    SocketsWanted,
+    OutputLine,
+    ProgramExited,
+    SocketSpec,
     Transmit,
 )
 from multicast_harness.net.sockets.driver import Driver
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.sockets.loop import Loop
 from specs import FLOODING, host
 
@@ -42,7 +42,7 @@ LIMIT_S = 10.0
 class Recorder:
     """A program that keeps what it is told, and obeys orders."""
 
-    sockets: SocketsWanted
+    sockets: SocketSpec
     wakes_at_s: float | None = None
     heard: list[tuple[bytes, Endpoint, bool, int | None]] = field(default_factory=list)
     refusals: list[int] = field(default_factory=list)
@@ -54,7 +54,7 @@ class Recorder:
         self.port = port
         return self.orders
 
-    def receive(self, datagram: Incoming, now):
+    def receive(self, datagram: IncomingDatagram, now):
         self.heard.append((datagram.payload, datagram.sender, datagram.by_group, datagram.hops))
         return ()
 
@@ -65,16 +65,16 @@ class Recorder:
     def tick(self, now):
         self.ticks.append(now)
         due_s, self.wakes_at_s = self.wakes_at_s, None
-        return () if due_s is None or now < due_s else (Say(text="woken"), Ended(status=7))
+        return () if due_s is None or now < due_s else (OutputLine(text="woken"), ProgramExited(status=7))
 
     def next_deadline(self):
         return self.wakes_at_s
 
     def interrupt(self, now):
-        return (Ended(status=130),)
+        return (ProgramExited(status=130),)
 
     def report(self, now):
-        return (Say(text="still here"),)
+        return (OutputLine(text="still here"),)
 
 
 @pytest.fixture
@@ -93,7 +93,7 @@ def hosts():
                     program,
                     loop,
                     options.pop("told", lambda *_: None),
-                    via=Via(index=INTERFACE_INDEX),
+                    via=InterfaceSelector(index=INTERFACE_INDEX),
                     **options,
                 )
             stack.callback(driver.close)
@@ -104,7 +104,7 @@ def hosts():
 
 
 def wanted(name, **more):
-    return SocketsWanted(version=4, local=ADDRESSES[name], port=PORT, **more)
+    return SocketSpec(version=4, local=ADDRESSES[name], port=PORT, **more)
 
 
 def test_unicast_and_groups_arrive_with_their_sender_and_hops(hosts):
@@ -164,7 +164,7 @@ def test_a_connected_program_is_told_that_nobody_listens(hosts):
     run, loop = hosts
     peer = Endpoint(address=ADDRESSES["n2"], port=PORT)
     asks = Recorder(
-        SocketsWanted(version=4, local=ADDRESSES["n1"], peer=peer),
+        SocketSpec(version=4, local=ADDRESSES["n1"], peer=peer),
         orders=[Transmit(payload=b"anybody", to=peer)],
     )
     run("n1", asks)
@@ -190,7 +190,7 @@ def test_the_clock_of_a_program_may_run_faster(hosts):
     driver = run("n1", wakes, clock=Fast(), told=lambda effect, at_s: told.append((effect, at_s)))
     loop.wait_for(lambda: driver.ended is not None, LIMIT_S, lambda: "the end")
     assert driver.ended == 7
-    assert [effect for effect, _ in told] == [Say(text="woken"), Ended(status=7)]
+    assert [effect for effect, _ in told] == [OutputLine(text="woken"), ProgramExited(status=7)]
     assert all(at_s >= 100 for _, at_s in told)
 
 
@@ -203,7 +203,7 @@ def test_an_ended_program_gives_its_sockets_back(hosts):
     driver.report()
     driver.interrupt()
     driver.close()
-    assert told == [Say(text="still here"), Ended(status=130)]
+    assert told == [OutputLine(text="still here"), ProgramExited(status=130)]
     assert run("n1", Recorder(wanted("n1"))).ended is None
 
 

@@ -18,7 +18,7 @@ from multicast_harness.analysis.observations.record import read
 from multicast_harness.analysis.verdicts.judge import Status, judge
 from multicast_harness.engine.runner.folder import name_of
 from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.retry import MOST_REPETITIONS, SLOWER
+from multicast_harness.engine.runner.retry import MAX_RETRIES, SLOWDOWN_FACTOR
 from multicast_harness.engine.runner.session import RunRequest
 from multicast_harness.errors import HostError
 from multicast_harness.plan.build import build
@@ -82,7 +82,7 @@ class Runs:
         key = f"{name}, slower {again} times" if again else name
         if again and key not in self._submitted:
             self._submitted.add(key)
-            plan = replace(PLANS[name], speed=max(1.0, PLANS[name].speed / SLOWER**again))
+            plan = replace(PLANS[name], speed=max(1.0, PLANS[name].speed / SLOWDOWN_FACTOR**again))
             request = RunRequest(plan=plan, backend="netns", parent=self._folder, suffix="-judged")
             self._pool.submit(key, request, alone=True)
         self.submit(name)
@@ -114,7 +114,7 @@ def statuses(observed, expected, runs):
     A machine that was late leaves less of a window than the other variant's expectations may need: then the
     run is made again, slower and alone.
     """
-    for again in range(1 + MOST_REPETITIONS):
+    for again in range(1 + MAX_RETRIES):
         plan, records = runs.observed(observed, again=again)
         verdicts = judge(plan, records, PLANS[expected].expectations)
         found = {verdict.expectation.where.text: verdict.status for verdict in verdicts}

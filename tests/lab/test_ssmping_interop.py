@@ -27,7 +27,7 @@ from multicast_harness.engine.netns.links.losses import Losses
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.userns import has_capabilities
 from multicast_harness.net.protocols.probes.program import Cast
-from multicast_harness.net.protocols.probes.ssmping_statistics import Account
+from multicast_harness.net.protocols.probes.ssmping_statistics import AnswerStatistics
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
 from specs import FLOODING, host_of_both
 
@@ -210,7 +210,7 @@ def check_figures(said: str) -> None:
     """The statistics are what our account makes of the lines of each answer; no digit is different."""
     if " statistics ---" not in said:
         return
-    accounts = {Cast.UNICAST: Account(), Cast.MULTICAST: Account()}
+    accounts = {Cast.UNICAST: AnswerStatistics(), Cast.MULTICAST: AnswerStatistics()}
     for cast, number, whole, part in ANSWER.findall(said):
         assert accounts[Cast(cast)].is_new(int(number))
         accounts[Cast(cast)].add(int(number), int(whole + part))
@@ -218,14 +218,14 @@ def check_figures(said: str) -> None:
     lines = said.splitlines()
     sent = next(int(line.split()[0]) for line in lines if " packets transmitted, " in line)
     expected = ["unicast:", f"   {unicast.received} packets received, {unicast.loss(sent)}% packet loss"]
-    expected += [unicast.trips()] if unicast.received else []
+    expected += [unicast.rtt_line()] if unicast.received else []
     expected.append("multicast:")
     if multicast.received:
         loss = multicast.loss_since_first(sent)
         since = f"since first mc packet (seq {multicast.first}) recvd"
         expected += [
             f"   {multicast.received} packets received, {loss}% packet loss {since}",
-            multicast.trips(),
+            multicast.rtt_line(),
         ]
     else:
         expected.append("   0 packets received, 100% packet loss")

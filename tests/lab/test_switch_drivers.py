@@ -12,7 +12,7 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import Igmp, Mode, Record, TableLine
+from multicast_harness.analysis.observations.model import Igmp, Mode, Record, TableUpdate
 from multicast_harness.engine.netns.linux import netlink
 from multicast_harness.engine.netns.linux.netlink import NetlinkSocket, NotificationsLostError
 from multicast_harness.engine.netns.linux.userns import has_capabilities
@@ -64,8 +64,8 @@ class Bench:
     def until(self, what: str, true: Callable[[], object]) -> None:
         self._loop.wait_for(lambda: bool(true()), LIMIT_S, lambda: f"{what}; last: {self.records[-3:]}")
 
-    def lines(self, **wanted: object) -> list[TableLine]:
-        lines = [record for record in self.records if isinstance(record, TableLine)]
+    def lines(self, **wanted: object) -> list[TableUpdate]:
+        lines = [record for record in self.records if isinstance(record, TableUpdate)]
         return [line for line in lines if all(getattr(line, name) == at for name, at in wanted.items())]
 
 

@@ -7,7 +7,7 @@ from ipaddress import IPv4Address
 
 import pytest
 from multicast_harness.engine.netns.workloads import builtin_probe
-from multicast_harness.engine.runner.backends import first_able
+from multicast_harness.engine.runner.backends import first_available
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness.plan.workloads.ssmping import PlanAsmping, PlanSsmping
@@ -41,7 +41,7 @@ def test_an_omping_between_three_nodes(tmp_path, mode):
 
 def test_without_a_querier_multicast_ends_and_unicast_goes_on(tmp_path):
     """A class C switch forgets its members 260 s after their one report."""
-    never_late = first_able(("virtual", "netns"))
+    never_late = first_available(("virtual", "netns"))
     run = Run(tmp_path, tool(stop_s=320.0), backend=never_late, speed=100, duration="330s", switch=SNOOPS)
     for host, peer in PAIRS:
         sent, received = run.figures("unicast")[host, peer]
@@ -212,9 +212,9 @@ def test_what_a_socket_loses_because_nobody_read_in_time_is_told(tmp_path, monke
         time.sleep(0.02)
         return newly_dropped(part)
 
-    newly_dropped = builtin_probe.NativePart.newly_dropped
+    newly_dropped = builtin_probe.BuiltinProbe.newly_dropped
     monkeypatch.setattr(builtin_probe, "grow_buffer", shrink)
-    monkeypatch.setattr(builtin_probe.NativePart, "newly_dropped", held_up)
+    monkeypatch.setattr(builtin_probe.BuiltinProbe, "newly_dropped", held_up)
     run = Run(tmp_path, tool(count=500, period_s=0.002, stop_s=4.0), duration="5s")
     lost = sum(asked - got for asked, got in run.figures("multicast").values())
     told = run.of("impaired", what="socket")

@@ -12,9 +12,9 @@ from dataclasses import replace
 from ipaddress import IPv4Address, ip_address
 
 import pytest
-from multicast_harness.analysis.observations.model import ToolEnded, ToolFigures
+from multicast_harness.analysis.observations.model import ToolEnded, ToolStatistics
 from multicast_harness.analysis.observations.record import read
-from multicast_harness.engine.runner.backends import first_able
+from multicast_harness.engine.runner.backends import first_available
 from multicast_harness.engine.runner.pool import Pool
 from multicast_harness.engine.runner.session import RunRequest
 from multicast_harness.plan.build import build_all
@@ -116,7 +116,7 @@ def figures(found):
     """By host, peer and cast: sent, received without the first, and duplicates, which the first may be of."""
     told = {}
     for one in found:
-        if isinstance(one, ToolFigures):
+        if isinstance(one, ToolStatistics):
             received = one.received - (one.first == 1)
             assert one.first in (None, 1, 2)
             told[one.host, one.peer, one.cast] = (one.sent, received, one.duplicates > received / 2)
@@ -140,7 +140,7 @@ def test_a_lab_and_the_model_have_the_same_figures(tmp_path, case):
     one = tool(**tool_changes)
     plan = replace(network(tmp_path, **network_changes), tools=(one,))
     waits_long = plan.duration_s / plan.speed > 5
-    of_lab = first_able(("virtual", "netns")) if waits_long else "netns"
+    of_lab = first_available(("virtual", "netns")) if waits_long else "netns"
     lab, model = (records(tmp_path, plan, backend) for backend in (of_lab, "model"))
     assert statuses(lab, one.hosts) == statuses(model, one.hosts)
     assert figures(lab) == figures(model)

@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import Arrived, Igmp, Impaired, TableLine
+from multicast_harness.analysis.observations.model import Arrived, HostDisturbance, Igmp, TableUpdate
 from multicast_harness.analysis.observations.record import read
 from multicast_harness.analysis.verdicts.judge import Status
 from multicast_harness.engine.common.base import Options
@@ -55,7 +55,7 @@ def test_report_storm_of_two_hundred_joins_on_a_kernel_bridge_loses_no_member(tm
           - {deliver: one, result: all, until: 10s}
         """,
     )
-    learned = {line.port for line in records if isinstance(line, TableLine) and line.table == "member"}
+    learned = {line.port for line in records if isinstance(line, TableUpdate) and line.table == "member"}
     reports = [record for record in records if isinstance(record, Igmp) and record.what == "report v3"]
     assert len(learned) == 200
     assert len(reports) >= 400, "each join is reported twice"
@@ -79,7 +79,7 @@ def test_version_2_start_up_race_hides_no_member(tmp_path):
           - {deliver: one, result: all}
         """,
     )
-    learned = {line.port for line in records if isinstance(line, TableLine) and line.table == "member"}
+    learned = {line.port for line in records if isinstance(line, TableUpdate) and line.table == "member"}
     reports = [record for record in records if isinstance(record, Igmp) and record.what.startswith("report")]
     assert len(learned) == 24
     assert any(report.what == "report v2" for report in reports), "the trap was not set: no version 2"
@@ -129,7 +129,7 @@ def test_a_kernel_timer_that_fires_late_is_within_its_eighth(tmp_path):
     gone = [
         line.at_s
         for line in records
-        if isinstance(line, TableLine) and line.table == "member" and not line.present
+        if isinstance(line, TableUpdate) and line.table == "member" and not line.present
     ]
     assert len(gone) == 3
     assert all(255 <= at_s <= 261 * 1.125 + 6 for at_s in gone), gone
@@ -157,7 +157,9 @@ def test_frames_dropped_by_this_machines_queue_are_told_and_not_blamed_on_the_sc
           - {deliver: one, result: all}
         """,
     )
-    backlog = [record for record in records if isinstance(record, Impaired) and record.what == "backlog"]
+    backlog = [
+        record for record in records if isinstance(record, HostDisturbance) and record.what == "backlog"
+    ]
     assert backlog, "the queue did not overflow"
     assert outcome.status is Status.INCONCLUSIVE
     assert "this host dropped" in outcome.verdicts[0].machine
@@ -182,10 +184,10 @@ def test_a_stalled_loop_is_told_and_keeps_the_order_of_things(tmp_path):
         """,
     )
     records = _stalled_run(plan, tmp_path, stall_at_s=235.0, stall_s=0.4)
-    late = [record for record in records if isinstance(record, Impaired) and record.what == "late"]
+    late = [record for record in records if isinstance(record, HostDisturbance) and record.what == "late"]
     assert late
     assert max(record.late_s for record in late) >= 25
-    ends = [record.at_s for record in records if isinstance(record, TableLine) and not record.present]
+    ends = [record.at_s for record in records if isinstance(record, TableUpdate) and not record.present]
     assert 235 <= min(ends) <= 265, "the membership did not end while the loop stood still"
     heard = [record.sequence for record in records if isinstance(record, Arrived)]
     assert min(ends) - 2 <= max(heard) <= max(ends), "datagrams due after the end of the membership came"
@@ -205,7 +207,7 @@ def _stalled_run(plan, folder, *, stall_at_s, stall_s):
                 lab.build()
                 lab.settle()
                 lab._loop.call_at(lab._clock.real(stall_at_s), lambda: time.sleep(stall_s))
-                lab.walk()
+                lab.run_timeline()
             finally:
                 lab.close()
             path.write_bytes(pickle.dumps(records))

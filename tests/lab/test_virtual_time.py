@@ -15,7 +15,7 @@ from multicast_harness.engine.kernels import cache
 from multicast_harness.engine.netns import NetnsBackend
 from multicast_harness.engine.runner import load
 from multicast_harness.engine.runner import pool as pool_module
-from multicast_harness.engine.runner.events import Entered, Progress
+from multicast_harness.engine.runner.events import PhaseEntered, Progress
 from multicast_harness.engine.runner.folder import RECORDS
 from multicast_harness.engine.runner.pool import Pool
 from multicast_harness.engine.runner.session import RunRequest
@@ -117,7 +117,7 @@ def test_the_kernels_threads_run_in_a_fixed_order_and_before_a_lab(tmp_path):
         stdin=subprocess.DEVNULL,
         capture_output=True,
         cwd=tmp_path,
-        env=os.environ | {"TMPDIR": memory.place(memory.places())},
+        env=os.environ | {"TMPDIR": memory.choose_folder(memory.candidate_folders())},
         start_new_session=True,
         timeout=120,
         check=False,  # a kernel panics when its first process ends
@@ -138,7 +138,7 @@ def test_each_core_has_a_lab_however_busy_it_is_unless_fewer_are_wanted(tmp_path
     with Pool(jobs=jobs, listen=seen.append) as pool:
         for key in "abc":
             pool.submit(key, RunRequest(plan=plan, backend="virtual", parent=tmp_path, suffix=f"-{key}"))
-        assert sum(isinstance(event, Entered) for event in seen) == (jobs or 2)
+        assert sum(isinstance(event, PhaseEntered) for event in seen) == (jobs or 2)
         assert [pool.wait(key).status for key in "abc"] == [Status.PASSED] * 3
 
 

@@ -3,7 +3,7 @@
 import textwrap
 
 import pytest
-from multicast_harness.analysis.observations.model import Acted
+from multicast_harness.analysis.observations.model import StepExecuted
 from multicast_harness.analysis.observations.record import read
 from multicast_harness.analysis.verdicts.judge import Status
 from multicast_harness.engine.runner.pool import Pool
@@ -128,7 +128,7 @@ def test_a_trunk_is_one_cable_and_a_vlan_can_be_taken_off_it(tmp_path):
              result: {matrix: {a1: a2, a2: a1, b: none, guest: none}}}
         """,
     )
-    acted = {record.name: set(record.devices) for record in read(folder) if isinstance(record, Acted)}
+    acted = {record.name: set(record.devices) for record in read(folder) if isinstance(record, StepExecuted)}
     assert acted["cut"] == acted["mended"] == {"sw1.10", "sw1.20", "sw2.10", "sw2.20"}
     assert acted["pruned"] == {"sw1.20", "sw2.20"}
 

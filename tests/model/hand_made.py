@@ -5,15 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from ipaddress import ip_address
 
-from multicast_harness.engine.model.probe_driver import Moments, ProgramAtWork
-from multicast_harness.engine.model.simulation import World
+from multicast_harness.engine.model.probe_driver import ProgramClock, ProgramDriver
+from multicast_harness.engine.model.simulation import Simulation
 from multicast_harness.net.protocols.probes.program import (
-    Ended,
     Endpoint,
-    Incoming,
+    IncomingDatagram,
     Join,
     Leave,
-    SocketsWanted,
+    ProgramExited,
+    SocketSpec,
     Transmit,
 )
 from predicted import plan_of
@@ -53,7 +53,7 @@ def network(folder, *, duration="30s", switch=", querier: on", more="timeline: [
 class Recorded:
     """Sends what it is told to, each ``(at_s, payload, to)``; notes what comes, and answers if it shall."""
 
-    sockets: SocketsWanted
+    sockets: SocketSpec
     sends: list = field(default_factory=list)
     joins: tuple = ()
     leaves: list = field(default_factory=list)
@@ -67,7 +67,7 @@ class Recorded:
         self.port = port
         return [Join(group=group, source=source) for group, source in self.joins] + self.tick(now)
 
-    def receive(self, datagram: Incoming, now):
+    def receive(self, datagram: IncomingDatagram, now):
         self.heard.append((round(now, 6), datagram.payload, str(datagram.sender.address), datagram.by_group))
         self.hops = datagram.hops
         if datagram.payload.startswith(b"ask"):
@@ -87,7 +87,7 @@ class Recorded:
         while self.leaves and self.leaves[0][0] <= now:
             effects.append(Leave(group=self.leaves.pop(0)[1]))
         if self.ends_at_s is not None and now >= self.ends_at_s:
-            effects.append(Ended(status=0))
+            effects.append(ProgramExited(status=0))
         return effects
 
     def next_deadline(self):
@@ -97,7 +97,7 @@ class Recorded:
         return min(moments, default=None)
 
     def interrupt(self, now):
-        return [Ended(status=130)]
+        return [ProgramExited(status=130)]
 
     def report(self, now):
         return []
@@ -107,7 +107,7 @@ def wanted(address=None, **changes):
     """The sockets of a program on a host."""
     local = None if address is None else ip_address(address)
     version = 4 if local is None else local.version
-    return SocketsWanted(**{"version": version, "local": local, "port": PORT} | changes)
+    return SocketSpec(**{"version": version, "local": local, "port": PORT} | changes)
 
 
 def to(address, port=PORT):
@@ -122,14 +122,14 @@ def every_second(first_s, until_s, payload, target):
 
 def run(plan, programs, told=None, starts_at_s=1.0, records=None):
     """Run the plan's model with ``(host, program)`` at work on it from the start; times are the agenda's."""
-    world = World(plan, [].append if records is None else records.append)
+    world = Simulation(plan, [].append if records is None else records.append)
     agenda = world._agenda
-    moments = Moments(agenda, 0.0)
+    moments = ProgramClock(agenda, 0.0)
     heard = [] if told is None else told
 
     def begin():
         at_work = [
-            ProgramAtWork(program, host, world.network.udp, agenda, moments, lambda *one: heard.append(one))
+            ProgramDriver(program, host, world.network.udp, agenda, moments, lambda *one: heard.append(one))
             for host, program in programs
         ]
         for one in at_work:

@@ -13,29 +13,29 @@ from typing import Any, ClassVar, Self
 
 from multicast_harness.analysis.observations.model import ToolRecord
 from multicast_harness.analysis.observations.record import KINDS as RECORDS
-from multicast_harness.engine.common.event_records import COMMON, Happened
+from multicast_harness.engine.common.event_records import COMMON, EventContext
 from multicast_harness.engine.common.host_programs import ToolKind, address_of
 from multicast_harness.engine.common.probe_programs import KINDS as PROGRAMS
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
-    Asked,
+    AnswerReceived,
     Cast,
     Effect,
-    Ended,
     Endpoint,
     Event,
-    Figures,
-    Incoming,
+    IncomingDatagram,
     Join,
-    SocketsWanted,
+    PeerStatistics,
+    ProgramExited,
+    RequestSent,
+    SocketSpec,
     Transmit,
 )
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.tool_use import Use
 from multicast_harness.plan.types.tools import PlanTool
-from multicast_harness.plan.workloads.probe_replies import answer_streams
-from multicast_harness.plan.workloads.tool_kinds import PLANNED_AS
-from multicast_harness.scenario.fields import Group, Length, Who
+from multicast_harness.plan.workloads.probe_replies import build_reply_streams
+from multicast_harness.plan.workloads.tool_kinds import PLAN_CLASSES
+from multicast_harness.scenario.fields import Group, HostSelection, Length
 from multicast_harness.scenario.tools import ToolUse
 
 PORT = 5500
@@ -45,7 +45,7 @@ MISSED = 3
 class HeartbeatUse(ToolUse):
     """As it is written."""
 
-    heartbeat: Who
+    heartbeat: HostSelection
     group: Group
     interval: Length = 1.0
 
@@ -89,7 +89,7 @@ class PlanHeartbeats(PlanTool):
         return (Cast.MULTICAST,)
 
     def answers(self):
-        return answer_streams(self, senders=self.hosts, port=PORT, size=4, hops=1)
+        return build_reply_streams(self, senders=self.hosts, port=PORT, size=4, hops=1)
 
     def settings(self) -> tuple[str, ...]:
         return f"group {self.group}", f"a heartbeat every {self.interval_s:g} s"
@@ -123,8 +123,8 @@ class Heartbeat:
     silent: set[Address] = field(default_factory=set)
 
     @property
-    def sockets(self) -> SocketsWanted:
-        return SocketsWanted(
+    def sockets(self) -> SocketSpec:
+        return SocketSpec(
             version=self.own.version, local=self.own, port=PORT, group=self.group, group_port=PORT, hops=1
         )
 
@@ -141,7 +141,7 @@ class Heartbeat:
         payload = self.sent.to_bytes(4)
         effects: list[Effect] = [Transmit(payload=payload, to=Endpoint(address=self.group, port=PORT))]
         # All nodes have the same pace: with each heartbeat of its own one of every other is due.
-        effects += [Asked(peer=peer, sequence=self.sent) for peer in self.peers]
+        effects += [RequestSent(peer=peer, sequence=self.sent) for peer in self.peers]
         for peer, heard_s in self.peers.items():
             if now - heard_s > MISSED * self.period_s and peer not in self.silent:
                 self.silent.add(peer)
@@ -149,13 +149,13 @@ class Heartbeat:
         self.due_s += self.period_s
         return effects
 
-    def receive(self, datagram: Incoming, now: float) -> Iterable[Effect]:
+    def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
         peer = datagram.sender.address
         self.peers[peer] = now
         self.silent.discard(peer)
         self.heard[peer] = self.heard.get(peer, 0) + 1
         number = int.from_bytes(datagram.payload)
-        return [Answered(peer=peer, cast=Cast.MULTICAST, sequence=number, size=len(datagram.payload))]
+        return [AnswerReceived(peer=peer, cast=Cast.MULTICAST, sequence=number, size=len(datagram.payload))]
 
     def next_deadline(self) -> float | None:
         return self.due_s
@@ -173,10 +173,12 @@ class Heartbeat:
         self.due_s = None
         return [
             *(
-                Figures(peer=peer, cast=Cast.MULTICAST, sent=self.sent, received=self.heard.get(peer, 0))
+                PeerStatistics(
+                    peer=peer, cast=Cast.MULTICAST, sent=self.sent, received=self.heard.get(peer, 0)
+                )
                 for peer in self.peers
             ),
-            Ended(status=0),
+            ProgramExited(status=0),
         ]
 
 
@@ -186,7 +188,7 @@ def _program(plan, tool, host, chance):
     return Heartbeat(own=address_of(host, tool), group=tool.group, peers=peers, period_s=tool.interval_s)
 
 
-def _silent(event: Silence, when: Happened) -> PeerSilent:
+def _silent(event: Silence, when: EventContext) -> PeerSilent:
     return PeerSilent(at_s=when.at_s, tool=when.tool, host=when.host, peer=when.name(event.peer))
 
 
@@ -195,6 +197,6 @@ HEARTBEAT = ToolKind(program=_program, records=COMMON | {Silence: _silent})
 
 def register(monkeypatch: Any) -> None:
     """Enter it where the harness looks, for the time of a test."""
-    monkeypatch.setitem(PLANNED_AS, HeartbeatUse, PlanHeartbeats)
+    monkeypatch.setitem(PLAN_CLASSES, HeartbeatUse, PlanHeartbeats)
     monkeypatch.setitem(PROGRAMS, PlanHeartbeats, HEARTBEAT)
     monkeypatch.setitem(RECORDS, "peer-silent", PeerSilent)

@@ -7,11 +7,11 @@ from dataclasses import replace
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import (
     Membership,
-    ToolAnswered,
-    ToolAsked,
     ToolEnded,
-    ToolFigures,
-    ToolSaid,
+    ToolOutputLine,
+    ToolReplies,
+    ToolRequests,
+    ToolStatistics,
 )
 from multicast_harness.plan.workloads.omping import PlanOmping
 from predicted import records_of
@@ -38,12 +38,12 @@ class Predicted:
 
     def figures(self, cast, **wanted):
         """By (host, peer): sent and received."""
-        found = self._of(ToolFigures, {"cast": cast} | wanted)
+        found = self._of(ToolStatistics, {"cast": cast} | wanted)
         return {(one.host, one.peer): (one.sent, one.received) for one in found}
 
     def round_trips(self, cast):
         """By (host, peer): the mean in seconds."""
-        return {(one.host, one.peer): one.mean_s for one in self._of(ToolFigures, {"cast": cast})}
+        return {(one.host, one.peer): one.mean_s for one in self._of(ToolStatistics, {"cast": cast})}
 
     def history(self, plan):
         """The records, indexed."""
@@ -51,15 +51,15 @@ class Predicted:
 
     def duplicates(self, cast):
         """By (host, peer)."""
-        return {(one.host, one.peer): one.duplicates for one in self._of(ToolFigures, {"cast": cast})}
+        return {(one.host, one.peer): one.duplicates for one in self._of(ToolStatistics, {"cast": cast})}
 
     def answers(self, **wanted):
         """Records of answers."""
-        return self._of(ToolAnswered, wanted)
+        return self._of(ToolReplies, wanted)
 
     def asked(self, **wanted):
         """Records of requests."""
-        return self._of(ToolAsked, wanted)
+        return self._of(ToolRequests, wanted)
 
     def statuses(self, **wanted):
         """By host: with which status, and when."""
@@ -72,7 +72,7 @@ class Predicted:
 
     def said(self, host, **wanted):
         """The lines of a host."""
-        return [one.text for one in self._of(ToolSaid, {"host": host} | wanted)]
+        return [one.text for one in self._of(ToolOutputLine, {"host": host} | wanted)]
 
 
 def everybody(pairs, value):

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Ended, Record
-from multicast_harness.engine.model.simulation import World
+from multicast_harness.engine.model.simulation import Simulation
 from multicast_harness.plan.build import build
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import load
@@ -24,7 +24,7 @@ def plan_of(folder: Path, text: str, variant: str = "") -> Plan:
 def records_of(plan: Plan) -> tuple[Record, ...]:
     """Everything that the model records, as a run's file would end."""
     records: list[Record] = []
-    World(plan, records.append).run()
+    Simulation(plan, records.append).run()
     records.append(Ended(at_s=plan.duration_s, status="complete"))
     return tuple(records)
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.engine.model.event_queue import Agenda, Alarm
+from multicast_harness.engine.model.event_queue import Alarm, EventQueue
 
 
 @given(st.lists(st.integers(0, 5), max_size=30))
 def test_things_happen_in_the_order_of_their_moments_then_of_planning(moments):
-    agenda, seen = Agenda(), []
+    agenda, seen = EventQueue(), []
     for number, at_s in enumerate(moments):
         agenda.at(at_s, lambda entry=(at_s, number): seen.append((agenda.now, entry)))
     agenda.run_until(10)
@@ -19,7 +19,7 @@ def test_things_happen_in_the_order_of_their_moments_then_of_planning(moments):
 
 
 def test_frames_arrive_before_the_next_moment_and_in_order():
-    agenda, seen = Agenda(), []
+    agenda, seen = EventQueue(), []
 
     def receive(port, frame):
         seen.append((agenda.now, port, frame))
@@ -33,7 +33,7 @@ def test_frames_arrive_before_the_next_moment_and_in_order():
 
 
 def test_what_is_due_later_waits():
-    agenda, seen = Agenda(), []
+    agenda, seen = EventQueue(), []
     agenda.at(2.0, lambda: seen.append(agenda.now))
     agenda.run_until(1.999)
     assert seen == []
@@ -44,7 +44,7 @@ def test_what_is_due_later_waits():
 
 
 def test_an_alarm_rings_at_the_earliest_deadline_and_at_those_that_were_planned_before():
-    agenda, rung = Agenda(), []
+    agenda, rung = EventQueue(), []
     alarm = Alarm(agenda, lambda: rung.append(agenda.now))
     for at_s in (5.0, 3.0, 4.0, None):
         alarm.set(at_s)

@@ -6,8 +6,8 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.engine.model.cables import CableEnd, DatagramType, StreamDatagram
-from multicast_harness.engine.model.event_queue import Agenda
+from multicast_harness.engine.model.cables import DatagramType, LinkEnd, StreamDatagram
+from multicast_harness.engine.model.event_queue import EventQueue
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.wire.membership import Query
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
@@ -42,10 +42,10 @@ class Ear:
 
 @pytest.fixture
 def cable():
-    agenda = Agenda()
+    agenda = EventQueue()
     ear = Ear(agenda)
-    near = CableEnd(agenda, 1, device="sw1", port="p1", mtu=1500, up=True)
-    far = CableEnd(agenda, 1, device="sw2", port="p7", mtu=1500, up=True)
+    near = LinkEnd(agenda, 1, device="sw1", port="p1", mtu=1500, up=True)
+    far = LinkEnd(agenda, 1, device="sw2", port="p7", mtu=1500, up=True)
     near.connect(ear, far)
     return agenda, near, ear
 
@@ -109,9 +109,9 @@ def test_losses_come_to_their_share_and_are_the_same_in_every_run(cable):
         near.carry_data(datagram)
     agenda.run_until(1.0)
     assert 0.70 < len(ear.datagrams) / 2000 < 0.80
-    again = CableEnd(agenda, 1, device="sw1", port="p1", mtu=1500, up=True)
+    again = LinkEnd(agenda, 1, device="sw1", port="p1", mtu=1500, up=True)
     other = Ear(agenda)
-    again.connect(other, CableEnd(agenda, 1, device="sw2", port="p7", mtu=1500, up=True))
+    again.connect(other, LinkEnd(agenda, 1, device="sw2", port="p7", mtu=1500, up=True))
     again.impair((Impairment(loss=0.25),))
     for datagram in datagrams(2000):
         again.carry_data(datagram)

@@ -3,7 +3,7 @@
 import textwrap
 
 import pytest
-from multicast_harness.analysis.observations.model import Impaired
+from multicast_harness.analysis.observations.model import HostDisturbance
 from multicast_harness.analysis.verdicts.judge import judge
 from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.engine.runner.predict import predict
@@ -69,7 +69,7 @@ def test_what_is_so_passes_and_what_is_not_fails(planned):
 def test_a_machine_that_was_later_than_the_token_may_have_broken_the_ring(planned, expected, late_s, status):
     found = predict(planned(f"cluster: ring, at: 55s, {expected}"))
     *records, ended = found.records
-    late = Impaired(at_s=30.0, what="late", late_s=late_s)
+    late = HostDisturbance(at_s=30.0, what="late", late_s=late_s)
     (verdict,) = judge(found.outcome.plan, (*records, late, ended))
     assert verdict.status is status
     assert ("ring breaks when its token is 3.65 s late" in verdict.machine) is (status is Status.INCONCLUSIVE)

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Arrived, Sent
-from multicast_harness.engine.model.cables import CableEnd
+from multicast_harness.engine.model.cables import LinkEnd
 from multicast_harness.engine.model.flows import Flows
 from multicast_harness.engine.model.paths import packet_sizes
 from predicted import history_of, plan_of, records_of
@@ -67,7 +67,7 @@ def all_ends(flows):
 @pytest.mark.parametrize("plan", by_plan(can_go_one_by_one))
 def test_an_interval_delivers_what_its_datagrams_would_one_by_one(plan, monkeypatch):
     together = rows(History(records(plan.name), plan), plan)
-    monkeypatch.setattr(CableEnd, "chancy", lambda *_: True)
+    monkeypatch.setattr(LinkEnd, "chancy", lambda *_: True)
     monkeypatch.setattr(Flows, "_impaired_ends", all_ends)
     assert rows(history_of(plan), plan) == together
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.analysis.observations.model import Igmp, Sent, TableLine
+from multicast_harness.analysis.observations.model import Igmp, Sent, TableUpdate
 from multicast_harness.engine.model.limits import refusals
 from predicted import history_of, plan_of, records_of
 
@@ -38,7 +38,7 @@ def reports(records, port, since_s):
     return [
         record
         for record in records
-        if isinstance(record, TableLine)
+        if isinstance(record, TableUpdate)
         and (record.table, record.port, record.present) == ("member", port, True)
         and record.at_s >= since_s
     ]
@@ -127,5 +127,5 @@ CHAIN = """
 
 def test_every_linux_bridge_floods_reports_while_the_first_query_is_answered(tmp_path):
     records = records_of(plan_of(tmp_path, CHAIN))
-    learned = {one.switch for one in records if isinstance(one, TableLine) and one.table == "member"}
+    learned = {one.switch for one in records if isinstance(one, TableUpdate) and one.table == "member"}
     assert learned == {"sw1", "sw2", "sw3", "sw4"}

@@ -7,8 +7,8 @@ from pathlib import Path
 from textwrap import dedent
 
 import pytest
-from multicast_harness.engine.model.event_queue import Agenda
-from multicast_harness.engine.model.report_refresh import Trail
+from multicast_harness.engine.model.event_queue import EventQueue
+from multicast_harness.engine.model.report_refresh import RefreshCache
 from predicted import plan_of, records_of
 from shipped import by_file, records
 
@@ -38,7 +38,7 @@ BUSY = """\
 """
 
 
-def on_the_agenda(self: Trail, end, frame) -> None:
+def on_the_agenda(self: RefreshCache, end, frame) -> None:
     end.carry(frame)
 
 
@@ -48,7 +48,7 @@ def longhand(monkeypatch):
 
     def compute(plan):
         with monkeypatch.context() as patched:
-            patched.setattr(Trail, "send", on_the_agenda)
+            patched.setattr(RefreshCache, "send", on_the_agenda)
             return records_of(plan)
 
     return compute
@@ -122,7 +122,7 @@ def test_a_report_told_again_is_no_work_for_the_agenda(tmp_path, monkeypatch):
     plan = plan_of(tmp_path, BUSY[:steps].rstrip() + "\n")
     queued: list[float] = []
 
-    class Counting(Agenda):
+    class Counting(EventQueue):
         def __init__(self) -> None:
             super().__init__()
             arrive = self.arrive
@@ -133,10 +133,10 @@ def test_a_report_told_again_is_no_work_for_the_agenda(tmp_path, monkeypatch):
 
             self.arrive = counted
 
-    monkeypatch.setattr("multicast_harness.engine.model.simulation.Agenda", Counting)
+    monkeypatch.setattr("multicast_harness.engine.model.simulation.EventQueue", Counting)
     records_of(plan)
     with_trails = len(queued)
     queued.clear()
-    monkeypatch.setattr(Trail, "send", on_the_agenda)
+    monkeypatch.setattr(RefreshCache, "send", on_the_agenda)
     records_of(plan)
     assert with_trails < 0.7 * len(queued)

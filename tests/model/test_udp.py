@@ -7,8 +7,8 @@ from ipaddress import ip_address
 
 import pytest
 from hand_made import GROUP, PORT, Recorded, every_second, network, run, to, wanted
-from multicast_harness.analysis.observations.model import TableLine
-from multicast_harness.engine.model.simulation import World
+from multicast_harness.analysis.observations.model import TableUpdate
+from multicast_harness.engine.model.simulation import Simulation
 
 A, B, C = "10.77.0.1", "10.77.0.2", "10.77.0.3"
 
@@ -60,7 +60,7 @@ def test_a_leave_ends_it_and_switches_learn_of_both(tmp_path):
     plan = network(tmp_path, switch=", querier: on, fast_leave: on")
     run(plan, [("a1", asks), ("b1", hears)], records=records)
     assert len(hears.heard) == 3
-    lines = [one for one in records if isinstance(one, TableLine) and one.group == str(GROUP)]
+    lines = [one for one in records if isinstance(one, TableUpdate) and one.group == str(GROUP)]
     learned = [(one.switch, one.port) for one in lines if one.present]
     assert ("sw2", "p1") in learned
     assert ("sw2", "p1") in [(one.switch, one.port) for one in lines if not one.present]
@@ -156,7 +156,7 @@ def test_two_programs_and_a_stream_share_a_group(tmp_path):
     ],
 )
 def test_addresses_are_given_once(tmp_path, first, second, error):
-    world = World(network(tmp_path), [].append)
+    world = Simulation(network(tmp_path), [].append)
     world.network.udp.open("a1", first, None)
     if error:
         with pytest.raises(OSError, match=r"address|Address") as caught:

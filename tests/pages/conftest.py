@@ -11,9 +11,9 @@ import pytest
 from multicast_harness.engine.runner.predict import predict
 from multicast_harness.plan.build import build_all
 from multicast_harness.reporting.diagram.layout import lay_out
-from multicast_harness.reporting.diagram.model import Picture
-from multicast_harness.reporting.timeline.builder import tell
-from multicast_harness.reporting.timeline.model import Story
+from multicast_harness.reporting.diagram.model import Diagram
+from multicast_harness.reporting.timeline.builder import build_timeline
+from multicast_harness.reporting.timeline.model import RunTimeline
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 
@@ -43,7 +43,7 @@ QUIET = (
     "--no-first-run",
 )
 
-Shown = tuple[Story, Picture]
+Shown = tuple[RunTimeline, Diagram]
 Opened = Callable[[str], webdriver.Chrome]
 
 
@@ -55,7 +55,7 @@ def runs(tmp_path_factory: pytest.TempPathFactory) -> tuple[Shown, Shown]:
     found = []
     for plan in build_all(file):
         prediction = predict(plan)
-        found.append((tell(plan, prediction.records, prediction.outcome.verdicts), lay_out(plan)))
+        found.append((build_timeline(plan, prediction.records, prediction.outcome.verdicts), lay_out(plan)))
     fault, fix = found
     return fault, fix
 

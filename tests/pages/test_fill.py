@@ -5,13 +5,13 @@ from __future__ import annotations
 import json
 import re
 
-from multicast_harness.reporting.html.templating import fill
+from multicast_harness.reporting.html.templating import render_template
 
 MARKUP = "</script></title><script>alert(1)</script><img src=x onerror=alert(1)>&\"'"
 
 
 def test_text_stays_text():
-    page = fill("base.html", title=MARKUP, data=[MARKUP])
+    page = render_template("base.html", title=MARKUP, data=[MARKUP])
     assert "<img" not in page
     assert page.count("</script>") == 1
 
@@ -19,13 +19,13 @@ def test_text_stays_text():
 def test_data_arrive_as_they_were():
     found = re.search(
         r'<script type="application/json" id="data">(.*?)</script>',
-        fill("base.html", title="", data=[MARKUP]),
+        render_template("base.html", title="", data=[MARKUP]),
     )
     assert found is not None
     assert json.loads(found[1]) == [MARKUP]
 
 
 def test_nothing_comes_from_elsewhere():
-    page = fill("base.html", title="")
+    page = render_template("base.html", title="")
     assert "default-src 'none'" in page.replace("&#39;", "'")
     assert not re.search(r"https?:|url\(|@import", page)

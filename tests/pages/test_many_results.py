@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness.reporting.html.grid import Finding, Result, grid_of
+from multicast_harness.reporting.html.grid import Finding, Result, render_grid
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 
@@ -30,7 +30,7 @@ def passed(name: str, backend: str = "netns") -> Result:
 
 
 def page_of(results: list[Result]) -> str:
-    page = grid_of(results, title=f"{len(results)} runs")
+    page = render_grid(results, title=f"{len(results)} runs")
     assert len(page) < MOST_CHARACTERS
     return page
 

@@ -9,7 +9,7 @@ from enum import Enum
 from html.parser import HTMLParser
 from pathlib import Path
 
-from multicast_harness.reporting.html.render import page_of
+from multicast_harness.reporting.html.render import render_run_page
 
 from tests.pages.conftest import Shown
 
@@ -50,9 +50,9 @@ class Elements(HTMLParser):
 
 def test_markup_in_any_field_adds_no_element(runs: tuple[Shown, Shown]):
     fault, fix = runs
-    plain = page_of(*fix, before=fault)
+    plain = render_run_page(*fix, before=fault)
     strange_fault, strange_fix = written_by_others(runs)
-    strange = page_of(*strange_fix, before=strange_fault)
+    strange = render_run_page(*strange_fix, before=strange_fault)
     assert strange.count("alert(1)") > 50
     assert "{{ 7 * 7 }}" in strange
     assert Elements(strange).found == Elements(plain).found
@@ -60,7 +60,9 @@ def test_markup_in_any_field_adds_no_element(runs: tuple[Shown, Shown]):
 
 def test_the_scripts_data_survive_markup(runs: tuple[Shown, Shown]):
     fault, _ = written_by_others(runs)
-    found = re.search(r'<script type="application/json" id="data">(.*?)</script>', page_of(*fault), re.DOTALL)
+    found = re.search(
+        r'<script type="application/json" id="data">(.*?)</script>', render_run_page(*fault), re.DOTALL
+    )
     assert found is not None
     (run,) = json.loads(found[1])
     assert run["wrong"]["sender"] == fault[0].wrong.sender
@@ -68,7 +70,7 @@ def test_the_scripts_data_survive_markup(runs: tuple[Shown, Shown]):
 
 def test_the_page_says_what_went_wrong(runs: tuple[Shown, Shown]):
     fault, _ = runs
-    page = page_of(*fault)
+    page = render_run_page(*fault)
     assert fault[0].title in page
     assert "No switch, router or host in the network runs an IGMP querier" in page
 
@@ -78,4 +80,4 @@ def test_a_run_that_broke_has_a_page(runs: tuple[Shown, Shown]):
     broken = dataclasses.replace(
         story, status=None, answer="the lab broke", events=(), known=(), pairs=(), verdicts=(), wrong=None
     )
-    assert "no verdict" in page_of(broken, picture)
+    assert "no verdict" in render_run_page(broken, picture)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.reporting.html.render import page_of
+from multicast_harness.reporting.html.render import render_run_page
 from selenium.webdriver import ActionChains, Chrome, Keys
 from selenium.webdriver.common.by import By
 
@@ -55,7 +55,7 @@ def signs(browser: Chrome) -> list[str]:
 
 
 def test_the_slider_changes_the_picture(opened: Opened, runs: tuple[Shown, Shown]):
-    browser = opened(page_of(*runs[0]))
+    browser = opened(render_run_page(*runs[0]))
     slider = browser.find_element(By.ID, "moment")
     slider.send_keys(Keys.HOME)
     assert browser.find_element(By.ID, "now").text == "0.0 s"
@@ -70,7 +70,7 @@ def test_the_slider_changes_the_picture(opened: Opened, runs: tuple[Shown, Shown
 
 def test_the_failure_is_found_and_opened_by_keyboard(opened: Opened, runs: tuple[Shown, Shown]):
     story = runs[0][0]
-    browser = opened(page_of(*runs[0]))
+    browser = opened(render_run_page(*runs[0]))
     browser.find_element(By.ID, "moment").send_keys(Keys.HOME)
     for _ in range(20):
         ActionChains(browser).send_keys(Keys.TAB).perform()
@@ -86,7 +86,7 @@ def test_the_failure_is_found_and_opened_by_keyboard(opened: Opened, runs: tuple
 
 
 def test_keys_go_from_event_to_event(opened: Opened, runs: tuple[Shown, Shown]):
-    browser = opened(page_of(*runs[0]))
+    browser = opened(render_run_page(*runs[0]))
     body = browser.find_element(By.TAG_NAME, "body")
     at = browser.find_element(By.ID, "now").text
     body.send_keys("p")
@@ -97,7 +97,7 @@ def test_keys_go_from_event_to_event(opened: Opened, runs: tuple[Shown, Shown]):
 
 def test_one_slider_moves_a_fault_and_its_fix(opened: Opened, runs: tuple[Shown, Shown]):
     fault, fix = runs
-    browser = opened(page_of(*fix, before=fault))
+    browser = opened(render_run_page(*fix, before=fault))
     browser.find_element(By.ID, "moment").send_keys(Keys.END)
     heard = [one.text for one in browser.find_elements(By.CLASS_NAME, "hearing")]
     assert heard == ["Of 3 receivers, 3 receive no datagrams.", "Of 3 receivers, 3 receive all datagrams."]
@@ -105,7 +105,7 @@ def test_one_slider_moves_a_fault_and_its_fix(opened: Opened, runs: tuple[Shown,
 
 def test_what_can_be_operated_has_a_name(opened: Opened, runs: tuple[Shown, Shown]):
     fault, fix = runs
-    browser = opened(page_of(*fix, before=fault))
+    browser = opened(render_run_page(*fix, before=fault))
     tree = browser.execute_cdp_cmd("Accessibility.getFullAXTree", {})["nodes"]
     focusable = [
         node
@@ -123,7 +123,7 @@ def test_text_can_be_read(opened: Opened, runs: tuple[Shown, Shown], scheme: str
     browser.execute_cdp_cmd(
         "Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]}
     )
-    opened(page_of(*fix, before=fault))
+    opened(render_run_page(*fix, before=fault))
     found = browser.execute_script(CONTRAST)
     assert len(found) > 100
     assert [one for one in found if one[0] < 4.5] == []

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from multicast_harness.analysis.comparison.compare import compare
 from multicast_harness.analysis.comparison.model import Agreement
-from multicast_harness.analysis.observations.model import Impaired
+from multicast_harness.analysis.observations.model import HostDisturbance
 from multicast_harness.analysis.observations.record import read
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.pool import Pool
@@ -158,8 +158,10 @@ def _judged(path: Path, plan: Plan, outcome: Outcome, seeds: int) -> Result:
         status = Status.SKIPPED if isinstance(outcome.error, HostError) else Status.BROKEN
         return Result(name=name, path=path, status=status, detail=str(outcome.error))
     records = tuple(read(outcome.folder / "run.jsonl"))
-    late_s = max((one.late_s for one in records if isinstance(one, Impaired)), default=0.0) / plan.speed
-    lost = any(one.count for one in records if isinstance(one, Impaired))
+    late_s = (
+        max((one.late_s for one in records if isinstance(one, HostDisturbance)), default=0.0) / plan.speed
+    )
+    lost = any(one.count for one in records if isinstance(one, HostDisturbance))
     if late_s > _SPOILT_REAL_S or lost:
         return Result(name=name, path=path, status=Status.SPOILT, detail=outcome.impairments)
     found = partings(plan, records, seeds=seeds)

@@ -21,7 +21,7 @@ from typing import TypeVar
 
 from multicast_harness.analysis.comparison.tables import groups_of_bridges
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Impaired, Mode, Phase, Record, TableLine
+from multicast_harness.analysis.observations.model import HostDisturbance, Mode, Phase, Record, TableUpdate
 from multicast_harness.engine.common.base import Options
 from multicast_harness.engine.model import ModelBackend
 from multicast_harness.engine.netns.network.limits import MLD_RESPONSE_FLOOR_S, WIRE_RESPONSE_FLOOR_S
@@ -251,14 +251,14 @@ def facts_of(plan: Plan, records: Sequence[Record]) -> Facts:
     bridges_own = frozenset(groups_of_bridges(plan))
     queriers: dict[str, dict[str, None]] = {}
     for record in sorted(
-        (one for one in records if isinstance(one, TableLine | Mode)), key=lambda one: one.at_s
+        (one for one in records if isinstance(one, TableUpdate | Mode)), key=lambda one: one.at_s
     ):
         match record:
             case Mode():
                 if record.switch not in genuine:  # those tell what is configured, not what they do
                     text = f"snooping {record.snooping}, unregistered {record.unregistered}"
                     _note(facts, f"{record.switch}: mode of {record.protocol}", record.at_s, text)
-            case TableLine(table="querier"):
+            case TableUpdate(table="querier"):
                 name = f"{record.switch}: querier of {record.protocol}"
                 known = queriers.setdefault(name, {})
                 if record.present:
@@ -266,14 +266,14 @@ def facts_of(plan: Plan, records: Sequence[Record]) -> Facts:
                 else:
                     known.pop(record.address, None)
                 _note(facts, name, record.at_s, next(reversed(known), None))
-            case TableLine(table="member", port=""):
+            case TableUpdate(table="member", port=""):
                 pass  # Open vSwitch does not show them
-            case TableLine(table="member") if record.group in bridges_own:
+            case TableUpdate(table="member") if record.group in bridges_own:
                 pass
-            case TableLine(table="member"):
+            case TableUpdate(table="member"):
                 name = f"{record.switch}: {record.group} on {record.port}"
                 _note(facts, name, record.at_s, (record.filter or "every source") if record.present else None)
-            case TableLine():
+            case TableUpdate():
                 name = f"{record.switch}: {record.protocol} router port {record.port}"
                 _note(facts, name, record.at_s, "there" if record.present else None)
     facts.update(_deliveries(plan, records))
@@ -303,7 +303,7 @@ def _deliveries(plan: Plan, records: Iterable[Record]) -> Iterator[tuple[str, Co
 
 def _tolerance_s(plan: Plan, lab: Iterable[Record]) -> float:
     """In the customer's seconds: what any machine is late, and what this one was."""
-    late_s = max((record.late_s for record in lab if isinstance(record, Impaired)), default=0.0)
+    late_s = max((record.late_s for record in lab if isinstance(record, HostDisturbance)), default=0.0)
     tolerance_s = TOLERANCE_REAL_S * plan.speed + late_s
     bridges = [switch for switch in plan.switches if switch.data_plane is DataPlane.LINUX_BRIDGE]
     slack = (

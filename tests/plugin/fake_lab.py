@@ -15,7 +15,7 @@ import os
 import time
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import Arrived, Impaired, Membership, Phase, Sent
+from multicast_harness.analysis.observations.model import Arrived, HostDisturbance, Membership, Phase, Sent
 from multicast_harness.engine.common.base import Emit, Options
 from multicast_harness.engine.runner import backends
 from multicast_harness.errors import HostError, LabError
@@ -69,11 +69,11 @@ class FakeBackend:
         late = (first and plan.variant == "late") or plan.variant == "restless"
         dropped = first and plan.variant == "uncertain" and not self.virtual
         if late:
-            emit(Impaired(at_s=0.5, what="late", late_s=0.2 * plan.speed))
+            emit(HostDisturbance(at_s=0.5, what="late", late_s=0.2 * plan.speed))
         if first and plan.variant == "disturbed":
-            emit(Impaired(at_s=0.5, what="late", late_s=0.01 * plan.speed))
+            emit(HostDisturbance(at_s=0.5, what="late", late_s=0.01 * plan.speed))
         if late or dropped:
-            emit(Impaired(at_s=0.5 if late else 10.2, what="backlog", count=7))
+            emit(HostDisturbance(at_s=0.5 if late else 10.2, what="backlog", count=7))
         if plan.variant == "slow":
             while time.monotonic() < began_s + plan.duration_s / plan.speed:
                 emit(Membership(at_s=0.0, node=plan.nodes[0].name, stream=1, joined=True))

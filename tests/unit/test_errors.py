@@ -16,7 +16,7 @@ from multicast_harness.errors import (
     HostRefusedError,
     LabError,
     Problem,
-    RuleRefusedError,
+    RuleRejectedError,
     ScenarioError,
 )
 
@@ -29,7 +29,7 @@ PROBLEM = Problem(file=Path("a.scenario.yaml"), line=3, column=1, message="is wr
         LabError("waited 10 s"),
         HostError("nft is not installed", "apt-get install nftables"),
         HostRefusedError("the link was refused", "load the module"),
-        RuleRefusedError("the rule was refused"),
+        RuleRejectedError("the rule was refused"),
         ScenarioError((PROBLEM,)),
         UnknownBackendError("netsn"),
         NotificationsLostError("lost"),

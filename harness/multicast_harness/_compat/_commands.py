@@ -10,14 +10,14 @@ from multicast_harness.cli.live.probe_tool import probe_tool
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.cli.shared.results import Results
 from multicast_harness.engine.runner.backends import preload
-from multicast_harness.engine.runner.events import Entered, Finished, Listen
+from multicast_harness.engine.runner.events import Finished, Listener, PhaseEntered
 from multicast_harness.engine.runner.folder import RunFolder, claim, name_of, origin_of
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.session import RunRequest, run_plan
 from multicast_harness.errors import ExitCode
 from multicast_harness.plan.types.model import Plan
 
-Answer = Callable[[Plan, Listen, str], Outcome]
+Answer = Callable[[Plan, Listener, str], Outcome]
 
 asmping = probe_tool("asmping")
 listen = probe_tool("listen")
@@ -36,7 +36,7 @@ def claim_for(request: RunRequest) -> RunFolder:
 def with_folders(backend: str, parent: Path, compare: str = "") -> Answer:
     """Return a function that runs a plan in this process and leaves its run folder in ``parent``."""
 
-    def run(plan: Plan, listen: Listen, key: str) -> Outcome:
+    def run(plan: Plan, listen: Listener, key: str) -> Outcome:
         return run_plan(RunRequest(plan=plan, backend=backend, parent=parent, compare=compare), listen, key)
 
     return run
@@ -48,7 +48,7 @@ def answer_all(chosen: tuple[Plan, ...], answer: Answer, results: Results, backe
     preload(backend)
     for plan in chosen:
         key = f"{plan.file}::{plan.variant}"
-        line.listen(Entered(key=key, phase="predict", real_s=0.0))
+        line.listen(PhaseEntered(key=key, phase="predict", real_s=0.0))
         outcome = answer(plan, line.listen, key)
         line.listen(Finished(key=key, outcome=outcome))
         line.clear()

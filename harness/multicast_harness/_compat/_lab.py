@@ -10,7 +10,7 @@ from multicast_harness._compat._records import message, mode_of, table_line
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.timeline import Timeline
 from multicast_harness.engine.netns.links import relayed_links
-from multicast_harness.engine.netns.links.cabling import LONGEST_MTU, InnerEnd
+from multicast_harness.engine.netns.links.cabling import MAX_MTU, InnerEnd
 from multicast_harness.engine.netns.linux.host_ipv6 import HostIPv6, write_settings
 from multicast_harness.engine.netns.linux.messages import VethEnd, new_veth
 from multicast_harness.engine.netns.linux.namespaces import create_namespace, inside, quiet_namespace
@@ -19,11 +19,11 @@ from multicast_harness.engine.netns.linux.sockets import change_membership as ch
 from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.recording.clock import Clock
 from multicast_harness.engine.netns.recording.journal import LabJournal
-from multicast_harness.engine.netns.workloads.initial_joins import Joining
+from multicast_harness.engine.netns.workloads.initial_joins import InitialJoins
 from multicast_harness.engine.netns.workloads.traffic import Traffic
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import Action, End, Plan, PlanHost, PlanStream
 
@@ -40,7 +40,7 @@ class Actor:
         self._timeline.carry_out(action, max(0.0, self._clock.now() - action.at_s))
 
 
-class CutCables(relayed_links.CutCables):
+class CutCables(relayed_links.RelayedLinks):
     """A relay namespace that creates its own links, with interface indexes from ``first_index`` upwards."""
 
     def __init__(self, first_index: int) -> None:
@@ -58,7 +58,7 @@ class CutCables(relayed_links.CutCables):
         for side, (outer, (veth, namespace, _)) in enumerate(halves):
             _, (_, _, far_up) = halves[1 - side]
             mac = f"02:cc:00:{number >> 8:02x}:{number & 255:02x}:0{side}"
-            inner = VethEnd(index=index + side, name=f"c{number}{'ab'[side]}", mac=mac, mtu=LONGEST_MTU)
+            inner = VethEnd(index=index + side, name=f"c{number}{'ab'[side]}", mac=mac, mtu=MAX_MTU)
             self._socket.request((new_veth(inner, 0, veth, namespace, up=far_up),), f"link at {outer}")
             self._plugged[outer] = InnerEnd(name=inner.name, index=inner.index, peer_index=index + 1 - side)
 
@@ -92,16 +92,16 @@ def change_membership(
 ) -> None:
     """Join or leave a group on a lab host's first interface, which has the address ``own``."""
     change_membership_via(
-        sock, group, Via(index=INTERFACE_INDEX, address=own), joined=joined, sources=sources
+        sock, group, InterfaceSelector(index=INTERFACE_INDEX, address=own), joined=joined, sources=sources
     )
 
 
 # The remaining functions are former methods of Devices.
 
 
-def _joining(devices: Devices) -> Joining:
+def _joining(devices: Devices) -> InitialJoins:
     no_traffic = cast("Traffic", None)  # Only joining a group needs it, and these methods only read state.
-    return Joining(devices._plan, devices, no_traffic, devices._loop, devices._clock, devices._emit)
+    return InitialJoins(devices._plan, devices, no_traffic, devices._loop, devices._clock, devices._emit)
 
 
 def queriers_of_old_versions(self: Devices) -> bool:
@@ -134,4 +134,4 @@ def set_link(self: Devices, end: End, *, up: bool) -> None:
 def let_forward(self: Devices, ends: tuple[End, ...]) -> None:
     """Wait briefly until a link between switches that has come up forwards frames."""
     if all(end.device in self._switches and self._fabric.is_up(end.device, end.port) for end in ends):
-        self._let_forward(ends)
+        self._wait_until_forwarding(ends)

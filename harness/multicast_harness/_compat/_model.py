@@ -7,22 +7,22 @@ from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any, Protocol
 
-from multicast_harness.engine.model.cables import CableEnd, DatagramType
-from multicast_harness.engine.model.event_queue import Agenda, Departure
+from multicast_harness.engine.model.cables import DatagramType, LinkEnd
+from multicast_harness.engine.model.event_queue import Departure, EventQueue
 from multicast_harness.engine.model.hosts import Host
 from multicast_harness.engine.model.paths import Paths, Step
-from multicast_harness.engine.model.simulation import World
+from multicast_harness.engine.model.simulation import Simulation
 from multicast_harness.engine.model.sockets import DatagramPath, Sockets
 from multicast_harness.engine.model.switches import Switch
 from multicast_harness.engine.model.udp import Udp
 from multicast_harness.net.protocols.probes.program import Endpoint
 
 
-def _nothing_arrives(self: Agenda) -> bool:
+def _nothing_arrives(self: EventQueue) -> bool:
     return not self.frames
 
 
-def _udp(self: World) -> Udp:
+def _udp(self: Simulation) -> Udp:
     return self.network.udp
 
 
@@ -40,7 +40,7 @@ class Ways:
         """Discard the cached paths."""
         self._paths.clear()
 
-    def next_end(self, switch: str, host: str) -> CableEnd | None:
+    def next_end(self, switch: str, host: str) -> LinkEnd | None:
         """Return the cable end by which a switch reaches a host."""
         return self._paths.next_end(switch, host)
 

@@ -15,7 +15,7 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.backends.netns.actions": {"Actor": "multicast_harness._compat._lab:Actor"},
     "harness.backends.netns.cut_cables": {
         "CutCables": "multicast_harness._compat._lab:CutCables",
-        "LONGEST_MTU": "multicast_harness.engine.netns.links.cabling:LONGEST_MTU",
+        "LONGEST_MTU": "multicast_harness.engine.netns.links.cabling:MAX_MTU",
     },
     "harness.backends.netns.fabric": {"MAX_PORTS": "multicast_harness.engine.netns.links.cabling:MAX_PORTS"},
     "harness.backends.netns.forwarding": {
@@ -150,7 +150,7 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.protocols.probes.omping_config": {"Mode": "TransportMethod", "Role": "OmpingRole"},
     "harness.protocols.ruling": {"Rule": "ForwardingRule"},
     "harness.protocols.snooping": {
-        "Plain": "multicast_harness.net.protocols.frame_classification:FrameMeaning"
+        "Plain": "multicast_harness.net.protocols.frame_classification:FrameClassification"
     },
     "harness.run.session": {
         "Request": "RunRequest",
@@ -164,7 +164,7 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
         "QuerierTimes": "multicast_harness.scenario.queriers:QuerierTimes",
         "HeaderCheckWord": "multicast_harness.scenario.switches:HeaderCheckWord",
         "HeaderChecks": "multicast_harness.scenario.switches:HeaderChecks",
-        "MOST_SWITCHES": "multicast_harness.scenario.switches:MOST_SWITCHES",
+        "MOST_SWITCHES": "multicast_harness.scenario.switches:MAX_SWITCHES",
         "MldSettings": "multicast_harness.scenario.switches:MldSettings",
         "RelayToWord": "multicast_harness.scenario.switches:RelayToWord",
         "SnoopingSettings": "multicast_harness.scenario.switches:SnoopingSettings",
@@ -187,7 +187,7 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     },
     "harness.verdicts.judge": {"Heard": "multicast_harness.analysis.verdicts.model:Reception"},
     "harness.verdicts.model": {"Heard": "Reception"},
-    "harness.what_if.answer": {"PATIENCE_S": "multicast_harness.engine.batch.processes:PATIENCE_S"},
+    "harness.what_if.answer": {"PATIENCE_S": "multicast_harness.engine.batch.processes:PARALLEL_AFTER_S"},
     "harness.wire.omping": {"Kind": "MessageType"},
     "harness.wire.ssmping": {"Request": "SsmpingRequest"},
 }
@@ -214,11 +214,11 @@ SEPARATE_MODULES = frozenset(
 """Old modules in which a name means something else than in the current module. They are imported as views."""
 
 CLASS_MEMBERS: dict[str, dict[str, str]] = {
-    "multicast_harness.engine.model.event_queue:Agenda": {
+    "multicast_harness.engine.model.event_queue:EventQueue": {
         "nothing_arrives": "multicast_harness._compat._model:nothing_arrives"
     },
     "multicast_harness.engine.model.udp:Udp": {"way": "path"},
-    "multicast_harness.engine.model.simulation:World": {"udp": "multicast_harness._compat._model:udp"},
+    "multicast_harness.engine.model.simulation:Simulation": {"udp": "multicast_harness._compat._model:udp"},
     "multicast_harness.engine.netns.switches.data_plane:DataPlane": {
         "groups": "multicast_harness._compat._netlink:groups",
         "member_macs": "multicast_harness._compat._netlink:member_macs",
@@ -238,21 +238,21 @@ CLASS_MEMBERS: dict[str, dict[str, str]] = {
     "multicast_harness.engine.netns.switches.kernel_bridge:KernelBridge": {"hush": "keep_reports_from_nodes"},
     "multicast_harness.engine.netns.switches.open_vswitch:OpenVSwitch": {"hush": "keep_reports_from_nodes"},
     "multicast_harness.engine.netns.switches.emulated:EmulatedSwitch": {"hush": "keep_reports_from_nodes"},
-    "multicast_harness.engine.common.probe_records:Account": {
+    "multicast_harness.engine.common.probe_records:HostToolRecorder": {
         "joined": "multicast_harness._compat._records:joined"
     },
     "multicast_harness.analysis.comparison.deliveries:Deliveries": {"partings": "differences"},
     "multicast_harness.analysis.comparison.model:Agreement": {"PARTED": "DIFFERENT"},
     "multicast_harness.analysis.comparison.model:Comparison": {"partings": "differences"},
     "multicast_harness.analysis.comparison.divergence:PathsOfRuns": {"stretch": "where_lost"},
-    "multicast_harness.diagnostics.diagnosis.patterns:Shape": {
+    "multicast_harness.diagnostics.diagnosis.patterns:LossShape": {
         "DIED": "STOPPED",
         "LATE": "BEGAN_LATE",
         "PART": "SOME_LOST",
     },
-    "multicast_harness.analysis.explanation.subject:Assumed": {"AS_TOLD": "AS_RECORDED"},
-    "multicast_harness.analysis.explanation.subject:Case": {"way": "path_between"},
-    "multicast_harness.analysis.explanation.network_state:Scene": {"askers": "queriers"},
+    "multicast_harness.analysis.explanation.subject:BridgeAssumption": {"AS_TOLD": "AS_RECORDED"},
+    "multicast_harness.analysis.explanation.subject:TracedDatagram": {"way": "path_between"},
+    "multicast_harness.analysis.explanation.network_state:NetworkState": {"askers": "queriers"},
     "multicast_harness.analysis.observations.probe_log:ToolLog": {
         "answered": "all_heard",
         "asked": "requests",
@@ -260,9 +260,9 @@ CLASS_MEMBERS: dict[str, dict[str, str]] = {
     },
     "multicast_harness.plan.types.devices:PlanHost": {"machines": "multicast_harness._compat._plan:machines"},
     "multicast_harness.plan.types.model:Plan": {"askers": "querying_hosts"},
-    "multicast_harness.plan.resolve.names:Mistakes": {"add_told": "add_reported"},
+    "multicast_harness.plan.resolve.names:ErrorCollector": {"add_told": "add_reported"},
     "multicast_harness.plan.types.tools:PlanTool": {"tool": "multicast_harness._compat._plan:tool"},
-    "multicast_harness.net.protocols.last_member_queries:FollowUps": {
+    "multicast_harness.net.protocols.last_member_queries:LastMemberQueries": {
         "ask_group": "query_group",
         "ask_sources": "query_sources",
     },
@@ -273,7 +273,7 @@ CLASS_MEMBERS: dict[str, dict[str, str]] = {
     "multicast_harness.net.protocols.suppression:ReportSuppression": {
         "asked": "multicast_harness._compat._protocols:asked"
     },
-    "multicast_harness.engine.runner.recorder:Watch": {"walk": "run"},
+    "multicast_harness.engine.runner.recorder:RunMonitor": {"walk": "run"},
 }
 """Maps a current class to its old methods, properties, fields or enum members and their successors."""
 

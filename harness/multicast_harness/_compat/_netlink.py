@@ -19,7 +19,7 @@ from multicast_harness.engine.netns.linux.nft import NFPROTO_BRIDGE, attribute, 
 from multicast_harness.engine.netns.switches.data_plane import TABLE, DataPlane
 from multicast_harness.engine.netns.switches.forwarding import LAYERS, Entry, Layer, SetName
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter, Unregistered
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Unregistered
 from multicast_harness.net.protocols.snooping_config import ForwardingSettings, Lookup
 from multicast_harness.net.wire.membership import Address
 
@@ -129,7 +129,7 @@ def members(self: DataPlane) -> dict[Entry, SourceFilter]:
                 sources.setdefault((group, port), []).append(source)
         for port, (group,) in _entries(self, layer, SetName.MEMBERS):
             refused = sources.pop((group, port), [])
-            found[group, port] = SourceFilter(sources=tuple(sorted(refused))) if refused else EVERY_SOURCE
+            found[group, port] = SourceFilter(sources=tuple(sorted(refused))) if refused else ANY_SOURCE
         for entry, included in sources.items():
             found[entry] = SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(included)))
     return found

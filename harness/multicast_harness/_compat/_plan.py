@@ -7,7 +7,7 @@ from enum import Enum
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.host_config import HostConfig
 from multicast_harness.net.wire.membership import Address
-from multicast_harness.plan.topology.cables import loop as describe_loop
+from multicast_harness.plan.topology.cables import describe_loop
 from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.types.tools import PlanTool
 from multicast_harness.plan.workloads.ssmping import SsmpingdClients

@@ -6,12 +6,12 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TypeVar, cast
 
-from multicast_harness.analysis.observations.causes import cause_of
-from multicast_harness.analysis.observations.model import Igmp, Mode, TableLine
+from multicast_harness.analysis.observations.causes import parse_cause
+from multicast_harness.analysis.observations.model import Igmp, Mode, TableUpdate
 from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.common.probe_records import Account
+from multicast_harness.engine.common.probe_records import HostToolRecorder
 from multicast_harness.engine.common.protocol_records import Journal as DeviceJournal
-from multicast_harness.engine.model.event_queue import Agenda
+from multicast_harness.engine.model.event_queue import EventQueue
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
 from multicast_harness.net.wire.membership import Address
@@ -22,7 +22,7 @@ _Effect = TypeVar("_Effect", TableChange, ForwardingMode)
 def with_parsed_cause(effect: _Effect) -> _Effect:
     """Return the effect with a ``Cause`` object. Old callers give the cause as a sentence."""
     cause: object = effect.cause
-    return replace(effect, cause=cause_of(cause)) if isinstance(cause, str) else effect
+    return replace(effect, cause=parse_cause(cause)) if isinstance(cause, str) else effect
 
 
 def _record(device: str, write: Callable[[DeviceJournal], None]) -> object:
@@ -31,10 +31,10 @@ def _record(device: str, write: Callable[[DeviceJournal], None]) -> object:
     return records[0]
 
 
-def table_line(at_s: float, device: str, dialect: Dialect, change: TableChange) -> TableLine:
+def table_line(at_s: float, device: str, dialect: Dialect, change: TableChange) -> TableUpdate:
     """Return the record of a table change."""
     change = with_parsed_cause(change)
-    return cast("TableLine", _record(device, lambda journal: journal.changed(dialect, change, at_s)))
+    return cast("TableUpdate", _record(device, lambda journal: journal.changed(dialect, change, at_s)))
 
 
 def mode_of(at_s: float, device: str, dialect: Dialect, mode: ForwardingMode) -> Mode:
@@ -51,7 +51,7 @@ def message(at_s: float, device: str, dialect: Dialect, heard: MessageSeen) -> I
 class Journal:
     """The model's journal for all devices. Each device now has its own."""
 
-    def __init__(self, agenda: Agenda, emit: Emit) -> None:
+    def __init__(self, agenda: EventQueue, emit: Emit) -> None:
         self.emit = emit
         self.zero_s: float | None = None
         self._agenda = agenda
@@ -73,7 +73,7 @@ class Journal:
         self.emit(message(self.now(), device, dialect, heard))
 
 
-def _joined(self: Account) -> tuple[tuple[Address, Address | None], ...]:
+def _joined(self: HostToolRecorder) -> tuple[tuple[Address, Address | None], ...]:
     return tuple(self._joined)
 
 

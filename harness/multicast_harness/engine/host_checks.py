@@ -26,7 +26,7 @@ from multicast_harness.net.sockets._platform import is_linux, system_name
 if TYPE_CHECKING:
     from multicast_harness.engine.netns.links.fabric import Fabric
 
-FDS_A_NODE = 6
+FDS_PER_NODE = 6
 """File descriptors per node: namespace, netlink, tap, and the sockets of two streams and a mesh."""
 _RESERVED_FDS = 64
 _MANY_NODES = 1000
@@ -49,7 +49,7 @@ class Finding:
     cost: str = ""
 
 
-def findings() -> tuple[Finding, ...]:
+def run_host_checks() -> tuple[Finding, ...]:
     """Run all checks and return their results, with the required capabilities first."""
     if not is_linux():
         return tuple(_system_checks())
@@ -212,7 +212,7 @@ def _probe_kernel() -> Iterator[Finding]:
         "process monitoring (pidfd)",
         workers.check_host,
         needed=True,
-        cure=workers.NEEDED,
+        cure=workers.PIDFD_HINT,
         cost=_NO_LABS,
     )
     root = userns.has_capabilities()
@@ -237,7 +237,7 @@ def _probe_kernel() -> Iterator[Finding]:
 
 
 def _files(limit: int) -> Finding:
-    nodes = (limit - _RESERVED_FDS) // FDS_A_NODE
+    nodes = (limit - _RESERVED_FDS) // FDS_PER_NODE
     return Finding(
         name="open files",
         ok=nodes >= _MANY_NODES,
@@ -298,10 +298,10 @@ def _probe_bridge(fabric: Fabric) -> Finding:
 
 
 def _probe_sandbox(fabric: Fabric) -> Finding:
-    from multicast_harness.engine.netns.persistent.sandboxes import CURE, Rooms  # noqa: PLC0415
+    from multicast_harness.engine.netns.persistent.sandboxes import SANDBOX_HINT, Sandboxes  # noqa: PLC0415
 
     def enter_sandbox() -> None:
-        rooms = Rooms("")
+        rooms = Sandboxes("")
         try:
             rooms.enter(_HOST, fabric.host_fd(_HOST))
         finally:
@@ -310,7 +310,7 @@ def _probe_sandbox(fabric: Fabric) -> Finding:
     return _try(
         "programs on the nodes of a persistent lab",
         enter_sandbox,
-        cure=CURE,
+        cure=SANDBOX_HINT,
         cost="mcast exec, mcast shell and mcast capture do not work",
     )
 
@@ -379,7 +379,7 @@ def _try(name: str, do: Callable[[], object], *, cure: str, cost: str, needed: b
     except OSError as error:
         from multicast_harness.engine.netns.linux import error_hints  # noqa: PLC0415
 
-        cure = error_hints.cure_of(error.errno, cure)
+        cure = error_hints.hint_for_errno(error.errno, cure)
         return Finding(name=name, ok=False, detail=str(error), needed=needed, cure=cure, cost=cost)
     except HarnessError as error:
         return Finding(name=name, ok=False, detail=str(error), needed=needed, cure=cure, cost=cost)

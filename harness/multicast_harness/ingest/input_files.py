@@ -9,14 +9,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from multicast_harness.errors import ExitCode, HarnessError
-from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.linux.hosts import cluster_text
-from multicast_harness.ingest.configs.read import Configuration, read_all, recognise
+from multicast_harness.ingest.configs.read import Configuration, detect_platform, read_all
 from multicast_harness.ingest.draft.evidence import Evidence
 from multicast_harness.ingest.draft.outputs import Outputs, outputs
-from multicast_harness.ingest.outputs.base.text import Line, lines_of, prompt
+from multicast_harness.ingest.outputs.base.text import Line, numbered_lines, parse_prompt
 from multicast_harness.ingest.outputs.read import read as read_outputs
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
 from multicast_harness.scenario.cluster_config.read import read as read_cluster
@@ -37,7 +37,7 @@ class InputFileError(HarnessError):
 
 
 @dataclass(slots=True, kw_only=True)
-class Given:
+class ParsedInputs:
     """The parsed input: device configurations, the cluster configuration, and evidence from outputs."""
 
     devices: list[Configuration] = field(default_factory=list)
@@ -51,7 +51,7 @@ class Given:
     """For each file, the numbers of the lines that belong to firewall listings or neighbour tables."""
 
 
-def take(found: Given, name: str, platform: str) -> None:
+def parse_input_file(found: ParsedInputs, name: str, platform: str) -> None:
     """Parse one file and add its contents to ``found``. Raises InputFileError or ScenarioError."""
     if name.endswith(SUFFIX):
         message = (
@@ -59,7 +59,7 @@ def take(found: Given, name: str, platform: str) -> None:
             f"mcast predict {shlex.quote(name)}"
         )
         raise InputFileError(message)
-    lines = lines_of(text := _text(name))
+    lines = numbered_lines(text := _text(name))
     beside = outputs(lines, name)
     parsed = (
         _parse_remainder(beside, lines, name, platform) if beside.lines else read_all(text, name, platform)
@@ -68,7 +68,7 @@ def take(found: Given, name: str, platform: str) -> None:
         (found.pasted if read_outputs(text, name).sections else found.unknown).append(name)
         return
     found.devices.extend(parsed)
-    if own := cluster_text(Ledger(source=name, lines=parsed[0].ledger.lines)):
+    if own := cluster_text(LineCoverage(source=name, lines=parsed[0].ledger.lines)):
         found.cluster, found.cluster_text = read_cluster(own, Path(name)), own.strip("\n")
     found.evidence.add(beside.evidence.of(parsed[0].device.host if len(parsed) == 1 else ""))
     found.output_lines[name] = beside.lines
@@ -78,7 +78,7 @@ def take(found: Given, name: str, platform: str) -> None:
 
 def _has_used_lines(configuration: Configuration) -> bool:
     """Return whether any line was used. An output can resemble a configuration without being one."""
-    return configuration.platform is _OUTPUTS or configuration.ledger.counts()[Fate.USED] > 0
+    return configuration.platform is _OUTPUTS or configuration.ledger.counts()[LineStatus.USED] > 0
 
 
 def _parse_remainder(
@@ -86,16 +86,16 @@ def _parse_remainder(
 ) -> tuple[Configuration, ...]:
     """Parse a file with its outputs removed. The remainder may not be a configuration."""
     rest = "\n".join("" if line.number in beside.lines else line.text for line in lines)
-    if recognise(rest) is not None and (parsed := read_all(rest, name, platform)):
+    if detect_platform(rest) is not None and (parsed := read_all(rest, name, platform)):
         return parsed
-    ledger = Ledger(source=name, lines=lines_of(rest))
+    ledger = LineCoverage(source=name, lines=numbered_lines(rest))
     for line in ledger.lines:
-        if prompt(line.text) is not None or line.text.lstrip().startswith("#"):
-            ledger.pass_over(line)
+        if parse_prompt(line.text) is not None or line.text.lstrip().startswith("#"):
+            ledger.mark_irrelevant(line)
     return (Configuration(platform=_OUTPUTS, device=Device(platform=_OUTPUTS.name), ledger=ledger),)
 
 
-def _add_output_coverage(beside: Outputs, lines: Sequence[Line], ledger: Ledger) -> None:
+def _add_output_coverage(beside: Outputs, lines: Sequence[Line], ledger: LineCoverage) -> None:
     """Add the output lines to the line coverage of the surrounding configuration."""
     if not beside.lines:
         return
@@ -107,9 +107,9 @@ def _add_output_coverage(beside: Outputs, lines: Sequence[Line], ledger: Ledger)
     ledger.lines = [line for line in lines if line.number in numbers or (is_last and line.number > last)]
     for line in ledger.lines:
         if line.number in beside.used:
-            ledger.use(line)
+            ledger.mark_used(line)
         elif line.number in beside.lines:
-            ledger.note(line, Fate.WITHOUT_INFLUENCE)
+            ledger.note(line, LineStatus.WITHOUT_INFLUENCE)
 
 
 def _text(name: str) -> str:

@@ -13,7 +13,7 @@ from pydantic import BaseModel
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.names import Names
-from multicast_harness.plan.settings.mld import ONE_SETTING
+from multicast_harness.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
 from multicast_harness.plan.topology.vlans import settings_of
 from multicast_harness.plan.types._conditional import AssumptionCondition, ConditionalAssumption
 from multicast_harness.plan.types.model import Plan, PlanSwitch
@@ -115,7 +115,7 @@ def _shown(value: object) -> str:
 def _overridden(entry: Switch, switch: PlanSwitch, dialect: Dialect) -> set[str]:
     """Return the profile settings that the scenario replaces, or that do not apply to the protocol."""
     layers = [settings for settings, _ in settings_of(entry, switch.vlan, ())]
-    if dialect is Dialect.IGMP or switch.platform in ONE_SETTING:
+    if dialect is Dialect.IGMP or switch.platform in SHARED_SETTINGS_PLATFORMS:
         return {"mld_snooping", *_keys(layers)}
     keys = set(_keys(layer.mld for layer in layers if layer.mld is not None))
     return keys | {"snooping", "querier"} | ({"mld_snooping"} if "snooping" in keys else set())

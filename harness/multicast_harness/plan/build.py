@@ -14,21 +14,32 @@ from multicast_harness.errors import ScenarioError
 from multicast_harness.plan._stand_ins import with_assumptions
 from multicast_harness.plan.checks.expectations import Expectations
 from multicast_harness.plan.plan_warnings import warnings_of
-from multicast_harness.plan.resolve.names import Mistakes, read_names
-from multicast_harness.plan.resolve.times import Moments
-from multicast_harness.plan.steps.late_start import asleep, check_late, starting_steps, without_late_members
+from multicast_harness.plan.resolve.names import ErrorCollector, read_names
+from multicast_harness.plan.resolve.times import TimeResolver
+from multicast_harness.plan.steps.late_start import (
+    check_late,
+    disconnect_late_devices,
+    starting_steps,
+    without_late_members,
+)
 from multicast_harness.plan.steps.timeline import Timeline
 from multicast_harness.plan.topology.ipv6 import has_ipv6, with_ipv6
 from multicast_harness.plan.topology.network import plan_network
-from multicast_harness.plan.topology.vxlans import check_steps, memberships, named, plan_vxlans, with_vxlans
+from multicast_harness.plan.topology.vxlans import (
+    check_steps,
+    memberships,
+    plan_vxlans,
+    with_vxlan_titles,
+    with_vxlans,
+)
 from multicast_harness.plan.types.model import Action, Plan
 from multicast_harness.plan.workloads.shared_sockets import check_ports
 from multicast_harness.plan.workloads.tool_runs import ended_by_s, finish_tools, plan_tools
-from multicast_harness.plan.workloads.traffic import UNENDING, Streams, finish, plan_streams
+from multicast_harness.plan.workloads.traffic import NO_END_S, Streams, finish, plan_streams
 from multicast_harness.scenario.loader import LoadedVariant, examine
 from multicast_harness.scenario.source.duration import text as seconds
 
-LEAST_MARGIN_S = 1.0
+MIN_MARGIN_S = 1.0
 """The minimum time that a scenario runs past the last time it refers to."""
 
 
@@ -58,19 +69,19 @@ def build(variant: LoadedVariant, *, ipv6: bool = False) -> Plan:
     """
     variant = with_vxlans(variant)
     scenario = variant.scenario
-    mistakes = Mistakes(variant)
+    mistakes = ErrorCollector(variant)
     names = read_names(scenario.network, mistakes)
     network = plan_network(scenario.network, names, mistakes, variant.profiles)
     if ipv6 or has_ipv6(scenario):
         network = with_ipv6(network, scenario.network, names, mistakes, variant.profiles)
-    moments = Moments(scenario.timeline, mistakes)
+    moments = TimeResolver(scenario.timeline, mistakes)
     streams_found = plan_streams(scenario.traffic, names, moments, mistakes)
     vxlans = plan_vxlans(scenario.network, names, network.switches, len(streams_found) + 1, mistakes)
     streams_found += memberships(vxlans)
     tools_found = plan_tools(scenario, names, moments, mistakes, len(streams_found) + 1)
     check_late(scenario, tools_found, names, mistakes)
     starting = tuple(starting_steps(scenario.network, names, network, streams_found))
-    network = asleep(network, names)
+    network = disconnect_late_devices(network, names)
     drafts = Streams(without_late_members(streams_found, names), tools_found)
     timeline = Timeline(names, network, drafts, moments, mistakes, starting)
     actions = timeline.read(variant)
@@ -93,7 +104,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False) -> Plan:
         prefix_length=scenario.network.subnet.prefixlen,
         prefix_length6=scenario.network.subnet6.prefixlen,
         ipv6=scenario.network.ipv6,
-        switches=(*named(network.switches, vxlans), *(bond.device for bond in network.bonds)),
+        switches=(*with_vxlan_titles(network.switches, vxlans), *(bond.device for bond in network.bonds)),
         hosts=network.hosts,
         routes=network.routes,
         links=(*network.links, *(link for bond in network.bonds for link in bond.all_links)),
@@ -118,7 +129,7 @@ def _duration_s(
     streams: Streams,
     actions: tuple[Action, ...],
     expectations: Expectations,
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
 ) -> float:
     """Return the duration given in the file.
 
@@ -128,12 +139,12 @@ def _duration_s(
     written_s = variant.scenario.duration
     if written_s is None:
         speed = variant.scenario.speed
-        ends_s = [stream.stop_s for stream in streams.all if stream.stop_s != UNENDING]
-        ends_s += [end_s for tool in streams.tools if (end_s := ended_by_s(tool, speed)) != UNENDING]
+        ends_s = [stream.stop_s for stream in streams.all if stream.stop_s != NO_END_S]
+        ends_s += [end_s for tool in streams.tools if (end_s := ended_by_s(tool, speed)) != NO_END_S]
         moments_s = [stream.start_s for stream in streams.all]
         moments_s += [tool.start_of(host) for tool in streams.tools for host in tool.hosts]
         moments_s += [action.at_s for action in actions]
-        margin_s = max(LEAST_MARGIN_S, period_s)
+        margin_s = max(MIN_MARGIN_S, period_s)
         return round(max([horizon_s, *ends_s, *moments_s]) + margin_s, 6)
     starts_s = list({stream.name: stream.start_s for stream in reversed(streams.all)}.items())
     starts_s += [

@@ -14,15 +14,15 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness.errors import ExitCode, HarnessError, Problem, ScenarioError
-from multicast_harness.name_matching import meant
+from multicast_harness.name_matching import resolve_name
 from multicast_harness.plan.build import build
 from multicast_harness.plan.topology.ipv6 import has_ipv6
 from multicast_harness.plan.topology.links import Cable, host_cable, link_cable
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.flow_style import flow
-from multicast_harness.scenario.loader import LoadedVariant, revised
+from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.source import Mapping, Node, Scalar, Sequence, closest, parse, put, to_data
-from multicast_harness.scenario.source.duration import LONGEST_S
+from multicast_harness.scenario.source.duration import MAX_DURATION_S
 from multicast_harness.scenario.timeline import ACTIONS
 from multicast_harness.scenario.tools import tool_of
 
@@ -54,7 +54,7 @@ class LiveScenario:
 
         Raises StepError for an invalid step and UnknownNameError for an unknown name.
         """
-        at_s = min(at_s, LONGEST_S)  # a fast lab can outlive the longest valid duration
+        at_s = min(at_s, MAX_DURATION_S)  # a fast lab can outlive the longest valid duration
         steps = tuple(_read(text, plan, at_s) for text in texts)
         return replace(self, steps=(*self.steps, *steps))
 
@@ -64,7 +64,7 @@ class LiveScenario:
         Raises StepError for errors in the added steps, and ScenarioError for errors in the file.
         """
         try:
-            variant = revised(self.variant, early=lambda tree: tree, late=self._apply_steps)
+            variant = revise_variant(self.variant, early=lambda tree: tree, late=self._apply_steps)
             return build(variant, ipv6=has_ipv6(self.variant.scenario))
         except ScenarioError as error:
             own = {step.where.file for step in self.steps}
@@ -94,7 +94,7 @@ class LiveScenario:
         return laid
 
 
-def every_cable(plan: Plan) -> tuple[Cable, ...]:
+def all_link_ends(plan: Plan) -> tuple[Cable, ...]:
     """Return all links of a network, in the same form as ``Plan.relayed``."""
     own = (host_cable(host) for host in plan.hosts if not plan.switch(host.switch).is_bond)
     return (*own, *map(link_cable, plan.links))
@@ -163,7 +163,7 @@ def _split_target(place: str, devices: tuple[str, ...]) -> tuple[str, str]:
     device, _, setting = place.partition(".")
     if not setting:
         raise StepError(f"{place}: unknown step{closest(place, ACTIONS)}; {_EXAMPLES}")
-    return meant(device, devices, "device"), setting
+    return resolve_name(device, devices, "device"), setting
 
 
 def _format_problem(problem: Problem) -> str:

@@ -15,11 +15,11 @@ from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.device_names import chassis_of, domain_name
 from multicast_harness.plan.resolve.names import Loc, Names
 from multicast_harness.plan.settings.firewall import PlanWarning
-from multicast_harness.plan.settings.mld import ONE_SETTING
+from multicast_harness.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
 from multicast_harness.plan.topology.vlans import settings_of
 from multicast_harness.plan.types.model import ActionKind, Plan, PlanSwitch
 from multicast_harness.plan.types.tools import Made
-from multicast_harness.plan.workloads.shared_sockets import together
+from multicast_harness.plan.workloads.shared_sockets import find_socket_sharing_streams
 from multicast_harness.scenario.expectations import Deliver, Load, Loss, LossResult, Reports, Window
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.model import Scenario
@@ -51,7 +51,9 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
     yield from _duplicate_querier_addresses(scenario.network, names, plan)
     yield from _limits_without_effect(scenario.network, names, plan)
     yield from _protocol_mismatches(variant, names, plan)
-    yield from ((("traffic", stream.name, "ttl"), _TTL_ZERO) for stream in plan.streams if stream.stays_home)
+    yield from (
+        (("traffic", stream.name, "ttl"), _TTL_ZERO) for stream in plan.streams if stream.is_host_local
+    )
     yield from _expectations(variant)
     yield from _clusters(scenario)
     yield from _real_time(variant, plan)
@@ -160,7 +162,7 @@ def _duplicate_querier_addresses(network: Network, names: Names, plan: Plan) -> 
 
 def _limits_without_effect(network: Network, names: Names, plan: Plan) -> Iterator[PlanWarning]:
     """Warn about membership limits on nodes where no socket ever joins a second group."""
-    shared = together(plan.streams)
+    shared = find_socket_sharing_streams(plan.streams)
     joins = {(action.target, action.stream) for action in plan.actions if action.kind is ActionKind.JOIN}
     joins |= {(host, stream.number) for stream in plan.streams for host in stream.receivers}
     busy = {plan.host(host).node or host for host, number in joins if number in shared}
@@ -201,7 +203,7 @@ def _igmp_only_settings(
 ) -> Iterator[PlanWarning]:
     """Warn about a switch's IGMP settings that were probably intended for MLD."""
     mld = switch.behaviour.get(Dialect.MLD)
-    if switch.platform in ONE_SETTING or mld is None:
+    if switch.platform in SHARED_SETTINGS_PLATFORMS or mld is None:
         return
     set_for_mld = set() if settings.mld is None else settings.mld.model_fields_set
     for key in (*SnoopingSettings.model_fields, "querier"):
@@ -244,7 +246,7 @@ def _queriers(network: Network) -> Iterator[PlanWarning]:
 
 
 def _steps(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
-    own = {switch.chassis for switch in plan.switches if switch.platform in ONE_SETTING}
+    own = {switch.chassis for switch in plan.switches if switch.platform in SHARED_SETTINGS_PLATFORMS}
     for index, step in enumerate(variant.scenario.timeline):
         loc: Loc = ("timeline", index)
         for key in ("start_querier", "stop_querier"):

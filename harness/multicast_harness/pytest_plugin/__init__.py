@@ -110,13 +110,13 @@ def pytest_configure(config: pytest.Config) -> None:
     if wanted or compare:
         _check_backends(wanted, compare)
     if (shard := config.getoption("--harness-shard")) is not None:
-        from multicast_harness.pytest_plugin.shard import Cutting  # noqa: PLC0415  needed only with this option
+        from multicast_harness.pytest_plugin.shard import ShardPlugin  # noqa: PLC0415  needed only with this option
 
-        config.pluginmanager.register(Cutting(config, shard), "harness-shard")
+        config.pluginmanager.register(ShardPlugin(config, shard), "harness-shard")
     if (html := config.getoption("--harness-html")) is not None:
-        from multicast_harness.pytest_plugin.html import Html  # noqa: PLC0415  needed only with this option
+        from multicast_harness.pytest_plugin.html import HtmlReportPlugin  # noqa: PLC0415  needed only with this option
 
-        config.pluginmanager.register(Html(config.invocation_params.dir / html), "harness-html")
+        config.pluginmanager.register(HtmlReportPlugin(config.invocation_params.dir / html), "harness-html")
 
 
 def _check_backends(wanted: list[str], compare: str | None) -> None:
@@ -137,7 +137,7 @@ def _check_backends(wanted: list[str], compare: str | None) -> None:
         raise pytest.UsageError(f"--harness-compare: {backends.UnknownBackendError(compare)}{hint}")
     for name in wanted or [backends.DEFAULT]:
         try:
-            session.two(name, compare)
+            session.order_backends(name, compare)
         except ValueError as error:
             raise pytest.UsageError(f"--harness-compare: {error}") from None
 
@@ -146,9 +146,9 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
     """Collect scenario files of this harness."""
     if not file_path.name.endswith(SUFFIX):
         return None
-    from multicast_harness.scenario.ownership import is_ours  # noqa: PLC0415  needed only for scenario files
+    from multicast_harness.scenario.ownership import is_scenario_file  # noqa: PLC0415  needed only for scenario files
 
-    if not is_ours(file_path):
+    if not is_scenario_file(file_path):
         parent.config.stash.setdefault(LEFT_OUT_KEY, {})[file_path] = None
         return None
     from multicast_harness.pytest_plugin.items import ScenarioFile  # noqa: PLC0415  needed only for scenario files
@@ -222,10 +222,10 @@ def pytest_terminal_summary(
     others = config.stash.get(LEFT_OUT_KEY, {})
     if others and (RUNNER_KEY in config.stash or exitstatus in _NOTHING_TO_RUN):
         from multicast_harness.engine.runner._paths import relative_path  # noqa: PLC0415  needed only for scenario files
-        from multicast_harness.scenario.ownership import left_out  # noqa: PLC0415  needed only for scenario files
+        from multicast_harness.scenario.ownership import describe_skipped_files  # noqa: PLC0415  needed only for scenario files
 
         here = config.invocation_params.dir
-        found[left_out(relative_path(file, here) for file in others)] = None
+        found[describe_skipped_files(relative_path(file, here) for file in others)] = None
     if found:
         terminalreporter.section("scenarios")
         for text in found:

@@ -12,14 +12,14 @@ import pytest
 
 if TYPE_CHECKING:
     from multicast_harness.pytest_plugin.runner import Runner
-    from multicast_harness.workflows.sharding.local_shard import Part
+    from multicast_harness.workflows.sharding.local_shard import LocalShard
 
 SUFFIX = ".scenario.yaml"
 REMARK = "remark"
 """The name of the user property for remarks that the summary must show."""
 RUNNER_KEY: pytest.StashKey[Runner] = pytest.StashKey()
 """Config stash key for the session's runner."""
-PART_KEY: pytest.StashKey[Part] = pytest.StashKey()
+PART_KEY: pytest.StashKey[LocalShard] = pytest.StashKey()
 """Config stash key for this machine's part of the selection. It is set only in a sharded session."""
 TOLD_KEY: pytest.StashKey[dict[str, None]] = pytest.StashKey()
 """Config stash key for the messages in the terminal summary, including those from xdist workers."""

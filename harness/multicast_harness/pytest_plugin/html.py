@@ -18,14 +18,14 @@ from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.errors import HostError
 from multicast_harness.pytest_plugin.items import ScenarioItem
 from multicast_harness.reporting.html import target
-from multicast_harness.reporting.html.grid import Result, result_from, result_of
+from multicast_harness.reporting.html.grid import Result, result_from_data, result_of
 from multicast_harness.reporting.html.report import Run, report
 
 _ATTRIBUTE = "harness_run"
 """The test report attribute that holds the scenario's result and run folder."""
 
 
-class Html:
+class HtmlReportPlugin:
     """Collects the results of a session and writes them when the session ends, for whatever reason."""
 
     def __init__(self, file: Path) -> None:
@@ -59,7 +59,7 @@ class Html:
         data: dict[str, Any] | None = getattr(report, _ATTRIBUTE, None)
         if data is not None:
             folder = Path(data["folder"]) if data["folder"] else None
-            self._runs[report.nodeid] = Run(result=result_from(data["result"]), folder=folder)
+            self._runs[report.nodeid] = Run(result=result_from_data(data["result"]), folder=folder)
 
     @pytest.hookimpl(trylast=True)
     def pytest_sessionfinish(self, session: pytest.Session) -> None:

@@ -18,7 +18,7 @@ from multicast_harness.analysis.verdicts.judge import Status
 from multicast_harness.engine.runner import backends
 from multicast_harness.engine.runner._paths import relative_path
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.session import RunRequest, two
+from multicast_harness.engine.runner.session import RunRequest, order_backends
 from multicast_harness.errors import ExitCode, HarnessError, HostError, LabError, ScenarioError
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.types.model import Plan
@@ -46,7 +46,7 @@ class InconclusiveError(Exception):
         super().__init__(f"inconclusive: {outcome.impairments or 'the run produced too few observations'}")
 
 
-class PartedError(Exception):
+class BackendMismatchError(Exception):
     """Raised when two backends disagree and the scenario declares no quirk that explains the difference."""
 
     def __init__(self, outcome: Outcome) -> None:
@@ -94,7 +94,7 @@ class ScenarioFile(pytest.File):
 
     def _request(self, plan: Plan, backend: str, parent: Path) -> RunRequest:
         compare = self.config.getoption("--harness-compare")
-        lab, other, leads = two(backend, compare) if compare else (backend, "", False)
+        lab, other, leads = order_backends(backend, compare) if compare else (backend, "", False)
         return RunRequest(
             plan=plan,
             backend=lab,
@@ -131,7 +131,7 @@ class ScenarioItem(pytest.Item):
     def start(self) -> None:
         """Queue this item's lab, unless it is already queued or the item is marked as skipped."""
         if self.get_closest_marker("skip") is None:
-            self._runner.ahead(self.nodeid, self.request)
+            self._runner.enqueue(self.nodeid, self.request)
 
     def runtest(self) -> None:
         """Wait for the run, and raise an exception unless it passed."""
@@ -181,13 +181,13 @@ class ScenarioItem(pytest.Item):
             return
         if outcome.comparison.agreement is Agreement.INCONCLUSIVE:
             raise InconclusiveError(outcome)
-        raise PartedError(outcome)
+        raise BackendMismatchError(outcome)
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
         """Return the terminal report if the run failed, and pytest's default for any other exception."""
         if self.outcome is not None and isinstance(
             excinfo.value,
-            DeliveryFailedError | InconclusiveError | PartedError | _UnverifiedError | HarnessError,
+            DeliveryFailedError | InconclusiveError | BackendMismatchError | _UnverifiedError | HarnessError,
         ):
             colour = self.config.get_terminal_writer().hasmarkup
             return outcomes.text(

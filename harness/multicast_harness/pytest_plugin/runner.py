@@ -12,16 +12,16 @@ import pytest
 
 from multicast_harness.engine.runner.dispatch import Runs
 from multicast_harness.engine.runner.folder import DEFAULT_PARENT
-from multicast_harness.engine.runner.load import places
+from multicast_harness.engine.runner.load import slot_count
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.session import RunRequest
 from multicast_harness.pytest_plugin._shared import PART_KEY
 
 if TYPE_CHECKING:
-    from multicast_harness.workflows.sharding.durations import Measured
+    from multicast_harness.workflows.sharding.durations import DurationRecorder
 
 
-def parent_of(config: pytest.Config) -> Path:
+def runs_folder(config: pytest.Config) -> Path:
     """Return the directory in which this session creates its run folders."""
     given: Path | None = config.getoption("--harness-folder")
     return given or config.invocation_params.dir / DEFAULT_PARENT
@@ -32,7 +32,7 @@ class Runner:
 
     def __init__(self, config: pytest.Config) -> None:
         part = config.stash.get(PART_KEY, None)
-        self.parent = parent_of(config) if part is None else part.folder
+        self.parent = runs_folder(config) if part is None else part.folder
         self._measured = None if part is not None else _measured(config)
         """The measured durations.
 
@@ -44,13 +44,13 @@ class Runner:
         worker: dict[str, Any] | None = getattr(config, "workerinput", None)
         if worker is not None:
             # The xdist workers share this host, and each has a separate pool.
-            self._jobs = max(1, (self._jobs or places()) // int(worker["workercount"]))
+            self._jobs = max(1, (self._jobs or slot_count()) // int(worker["workercount"]))
         self._runs = Runs(jobs=self._jobs)
         self._keys: dict[str, str] = {}
         """The key of each item's run."""
         self._count = 0
 
-    def ahead(self, key: str, request: RunRequest) -> None:
+    def enqueue(self, key: str, request: RunRequest) -> None:
         """Queue a run, unless it is queued already."""
         if key not in self._keys:
             self._count += 1
@@ -71,10 +71,10 @@ class Runner:
             self.problem = self._measured.close()
 
 
-def _measured(config: pytest.Config) -> Measured | None:
+def _measured(config: pytest.Config) -> DurationRecorder | None:
     file: Path | None = config.getoption("--harness-durations")
     if file is None:
         return None
-    from multicast_harness.workflows.sharding.durations import Measured  # noqa: PLC0415  needed only with this option
+    from multicast_harness.workflows.sharding.durations import DurationRecorder  # noqa: PLC0415  needed only with this option
 
-    return Measured(file)
+    return DurationRecorder(file)

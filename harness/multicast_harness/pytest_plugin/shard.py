@@ -15,16 +15,16 @@ from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.errors import ExitCode, HostError, LabError
 from multicast_harness.pytest_plugin._shared import PART_KEY, SUFFIX, TOLD_KEY, tell
 from multicast_harness.pytest_plugin.items import ScenarioItem
-from multicast_harness.pytest_plugin.runner import parent_of
+from multicast_harness.pytest_plugin.runner import runs_folder
 from multicast_harness.workflows.sharding import durations
 from multicast_harness.workflows.sharding.durations import Durations
-from multicast_harness.workflows.sharding.local_shard import Part
-from multicast_harness.workflows.sharding.partition import shard
+from multicast_harness.workflows.sharding.local_shard import LocalShard
+from multicast_harness.workflows.sharding.partition import parse_shard
 
 _KNOWN = "harness_durations"
 
 
-class Cutting:
+class ShardPlugin:
     """Restricts a session to the scenarios of one shard."""
 
     def __init__(self, config: pytest.Config, wanted: str) -> None:
@@ -36,10 +36,10 @@ class Cutting:
         compare = config.getoption("--harness-compare") or ""
         strict = config.getoption("--harness-strict")
         try:
-            self._part = Part(shard(wanted), parent_of(config), compare=compare, strict=strict)
+            self._part = LocalShard(parse_shard(wanted), runs_folder(config), compare=compare, strict=strict)
             config.stash[PART_KEY] = self._part
             if worker is None and self._records:
-                self._part.recorder.forget()
+                self._part.recorder.mark_pending()
         except (ValueError, HostError) as error:
             raise pytest.UsageError(f"--harness-shard: {error}") from None
         file = config.getoption("--harness-durations")
@@ -67,7 +67,7 @@ class Cutting:
         if not found:
             return
         try:
-            self._part.take(found, self._durations, records=self._records)
+            self._part.assign(found, self._durations, records=self._records)
         except HostError as error:
             raise pytest.UsageError(f"--harness-shard: {error}") from None
         if self._records:

@@ -15,8 +15,8 @@ from multicast_harness.net.protocols.link_aggregation import HashPolicy
 from multicast_harness.scenario.fields import Duration, Names
 from multicast_harness.scenario.strict import Strict
 
-MOST_CABLES = 8
-MOST_REPORTS = 255
+MAX_MEMBER_LINKS = 8
+MAX_RESEND_IGMP = 255
 """The maximum value of resend_igmp."""
 
 
@@ -59,7 +59,7 @@ class Bond(Strict):
     )
     on: Names = Field(
         min_length=2,
-        max_length=MOST_CABLES,
+        max_length=MAX_MEMBER_LINKS,
         description=(
             "The far end of each member link, starting with eno1: a switch (sw1) or a switch port (sw1:p7)."
         ),
@@ -86,7 +86,7 @@ class Bond(Strict):
     resend_igmp: int = Field(
         1,
         ge=0,
-        le=MOST_REPORTS,
+        le=MAX_RESEND_IGMP,
         description="The number of times that memberships are reported after a failover.",
     )
 
@@ -96,7 +96,7 @@ class Bond(Strict):
         return tuple(f"eno{number}" for number in range(1, len(self.on) + 1))
 
     @property
-    def is_one_port(self) -> bool:
+    def is_aggregate(self) -> bool:
         """Whether the switch treats all member links as one port."""
         return self.mode not in _ACTIVE_STANDBY_MODES
 
@@ -122,7 +122,7 @@ class Bond(Strict):
                     f"{key} does not apply to bond mode {self.mode}; it is only valid for {', '.join(modes)}"
                 )
         switches = dict.fromkeys(text.partition(":")[0] for text in self.on)
-        if self.is_one_port and len(switches) > 1:
+        if self.is_aggregate and len(switches) > 1:
             named = " and ".join(switches)
             raise ValueError(
                 f"a bond in mode {self.mode} cannot connect to {named}: all member links must connect to "

@@ -2,8 +2,8 @@
 
 A file may contain both an invalid value and an unknown name, and the user wants to see both errors at once.
 The smallest possible parts are therefore removed until the rest is structurally valid. The result is never
-run. :class:`Doubts` records what can no longer be validated, so that errors which may just be a consequence
-of a removal are suppressed.
+run. :class:`ValidationGaps` records what can no longer be validated, so that errors which may just be a
+consequence of a removal are suppressed.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ Path = tuple[str | int, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Doubts:
+class ValidationGaps:
     """The validation gaps of a tree: the checks that are unreliable because invalid parts were removed.
 
     ``lost`` holds the kinds of name (device, stream, step) of which any may be missing. ``names`` holds
@@ -64,7 +64,7 @@ class Doubts:
     touched: frozenset[str] = frozenset()
     altered: frozenset[tuple[int, int]] = frozenset()
 
-    def about_name(self, kind: str, name: str) -> bool:
+    def affects_name(self, kind: str, name: str) -> bool:
         """Return whether a name may refer to a removed item. An entry n can also define n1 and n1.20."""
         switch, _ = split_vlan(name)
         return kind in self.lost or bool({name, switch, switch.rstrip("0123456789")} & self.names)
@@ -86,8 +86,8 @@ class Doubts:
             and (not duration_written or place in self.altered)
         )
 
-    def __or__(self, other: Doubts) -> Doubts:
-        return Doubts(
+    def __or__(self, other: ValidationGaps) -> ValidationGaps:
+        return ValidationGaps(
             lost=self.lost | other.lost,
             names=self.names | other.names,
             touched=self.touched | other.touched,
@@ -95,17 +95,17 @@ class Doubts:
         )
 
 
-NO_NETWORK = Doubts(lost=frozenset({"device"}), touched=frozenset({"network"}))
+NO_NETWORK = ValidationGaps(lost=frozenset({"device"}), touched=frozenset({"network"}))
 """The validation gaps of a scenario whose topology could not be read."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Remains:
+class SalvagedScenario:
     """A structurally valid scenario, its tree, and the parts of it that cannot be validated."""
 
     scenario: Scenario
     tree: Mapping
-    doubts: Doubts
+    doubts: ValidationGaps
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -122,7 +122,7 @@ class _Repair:
         return ((*parts, (2, "")), self.put is None)
 
 
-def salvage(tree: Mapping, doubts: Doubts) -> Remains | None:
+def salvage(tree: Mapping, doubts: ValidationGaps) -> SalvagedScenario | None:
     """Return the valid remainder of an invalid tree, or None if nothing remains.
 
     ``doubts`` holds the existing doubts, which are carried over to the result.
@@ -130,14 +130,14 @@ def salvage(tree: Mapping, doubts: Doubts) -> Remains | None:
     rest: Mapping = tree
     for _ in range(_MAX_ROUNDS):
         try:
-            return Remains(scenario=Scenario.model_validate(to_data(rest)), tree=rest, doubts=doubts)
+            return SalvagedScenario(scenario=Scenario.model_validate(to_data(rest)), tree=rest, doubts=doubts)
         except ValidationError as error:
             details = error.errors(include_url=False)
         repairs = {_repair(rest, detail["loc"], detail["type"]) for detail in details}
         for repair in sorted(repairs, key=lambda repair: repair.order):
             if repair.put is None and not repair.path:
                 return None
-            doubts |= doubts_without(rest, repair.path)
+            doubts |= gaps_from_removal(rest, repair.path)
             rest = _repaired(rest, repair)
     return None
 
@@ -191,78 +191,80 @@ def _with_entry(node: Node, path: Path, put: tuple[str, str]) -> Node:
     return Mapping(entries=(*node.entries, (key, value)), where=node.where)
 
 
-def doubts_of(tree: Mapping) -> Doubts:
+def find_validation_gaps(tree: Mapping) -> ValidationGaps:
     """Return the validation gaps caused by errors in a base tree, which may lack required keys."""
-    doubts = Doubts()
+    doubts = ValidationGaps()
     try:
         Scenario.model_validate(to_data(tree))
     except ValidationError as error:
         for detail in error.errors(include_url=False):
             path = path_of(tree, detail["loc"])
             if path and detail["type"] != "missing":
-                doubts |= doubts_without(tree, path)
+                doubts |= gaps_from_removal(tree, path)
     return doubts
 
 
-def doubts_without(tree: Mapping, path: Path) -> Doubts:
+def gaps_from_removal(tree: Mapping, path: Path) -> ValidationGaps:
     """Return the validation gaps caused by removing or replacing the part of a tree at ``path``."""
-    doubts = Doubts()
+    doubts = ValidationGaps()
     match path:
         case ("network" | "topology" | "traffic" | "timeline" as section, *below) if not below:
             touched = "network" if section == "topology" else section
-            doubts = Doubts(lost=frozenset({_KINDS[section]}), touched=frozenset({touched}))
+            doubts = ValidationGaps(lost=frozenset({_KINDS[section]}), touched=frozenset({touched}))
         case ("network", *below):
             doubts = _network_gaps(tree, tuple(below))
         case ("traffic", str(name), *below):
             names = frozenset() if below else frozenset({name})
-            doubts = Doubts(names=names, touched=frozenset({"traffic"}))
+            doubts = ValidationGaps(names=names, touched=frozenset({"traffic"}))
         case ("timeline", int(index), *below):
             doubts = _step_gaps(_node_at(tree, ("timeline", index)), tuple(below))
         case ("expect", int(index), *_):
             item = _node_at(tree, ("expect", index))
             places = frozenset() if item is None else frozenset({(item.where.line, item.where.column)})
-            doubts = Doubts(touched=frozenset({"expect"}), altered=places)
+            doubts = ValidationGaps(touched=frozenset({"expect"}), altered=places)
         case ("expect" | "duration",):
-            doubts = Doubts(touched=frozenset({"expect"}))
+            doubts = ValidationGaps(touched=frozenset({"expect"}))
         case (str(name),) if name not in Scenario.model_fields:
             doubts = _unknown_key_gaps(tree, name)
     return doubts
 
 
-def _network_gaps(tree: Mapping, below: Path) -> Doubts:
+def _network_gaps(tree: Mapping, below: Path) -> ValidationGaps:
     touched = frozenset({"network"})
     match below:
         case (str(section),) if section in _DEVICES:
-            return Doubts(lost=frozenset({"device"}), touched=touched)
+            return ValidationGaps(lost=frozenset({"device"}), touched=touched)
         case (str(section),):
-            return Doubts(names=frozenset(_names(_node_at(tree, ("network", section)))), touched=touched)
+            return ValidationGaps(
+                names=frozenset(_names(_node_at(tree, ("network", section)))), touched=touched
+            )
         case (str(section), str(name), *inside) if section in _DEVICES:
             # An unknown key may be a misspelled count, and a switch without its VLANs defines fewer names.
             vlans = inside[:1] == ["vlans"] and len(inside) <= _VLAN_PATH_LENGTH
             whole = not inside or inside == ["count"] or vlans or inside[0] not in _DEVICES[section]
-            return Doubts(names=frozenset({name} if whole else ()), touched=touched)
+            return ValidationGaps(names=frozenset({name} if whole else ()), touched=touched)
         case _:
-            return Doubts(touched=touched)
+            return ValidationGaps(touched=touched)
 
 
-def _step_gaps(step: Node | None, below: Path) -> Doubts:
+def _step_gaps(step: Node | None, below: Path) -> ValidationGaps:
     """Return the validation gaps for an invalid step. If its name is invalid, any name may be missing."""
     touched = frozenset({"timeline"})
     name = step.get("name") if isinstance(step, Mapping) else None
     match below:
         case () if isinstance(step, Mapping) and name is None:
-            return Doubts(touched=touched)
+            return ValidationGaps(touched=touched)
         case () if isinstance(name, Scalar):
-            return Doubts(names=frozenset({name.text}), touched=touched)
+            return ValidationGaps(names=frozenset({name.text}), touched=touched)
         case () | ("name",):
-            return Doubts(lost=frozenset({"step"}), touched=touched)
+            return ValidationGaps(lost=frozenset({"step"}), touched=touched)
         case (str(key),) if key not in Step.model_fields and closest(key, ("name",)):
-            return Doubts(lost=frozenset({"step"}), touched=touched)
+            return ValidationGaps(lost=frozenset({"step"}), touched=touched)
         case _:
-            return Doubts(touched=touched)
+            return ValidationGaps(touched=touched)
 
 
-def _unknown_key_gaps(tree: Mapping, name: str) -> Doubts:
+def _unknown_key_gaps(tree: Mapping, name: str) -> ValidationGaps:
     """Return the validation gaps for an unknown top-level key, which may be a misspelt section name."""
     node = tree.get(name)
     absent = {section for section in _KINDS if tree.get(section) is None}
@@ -271,7 +273,7 @@ def _unknown_key_gaps(tree: Mapping, name: str) -> Doubts:
     touched = {"network" if section == "topology" else section for section in absent}
     if not isinstance(node, Scalar):
         touched.add("network")
-    return Doubts(
+    return ValidationGaps(
         lost=frozenset(_KINDS[section] for section in absent),
         names=frozenset(_names(node)),
         touched=frozenset(touched),

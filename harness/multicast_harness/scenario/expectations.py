@@ -16,16 +16,16 @@ from multicast_harness.scenario.fields import (
     Between,
     DeviceName,
     Duration,
+    ExpectedQuerier,
+    ExpectedQuerier6,
     Group,
+    HostSelection,
     Length,
     Moment,
-    MomentText,
     Name,
-    SeenQuerier,
-    SeenQuerier6,
     Share,
     SwitchName,
-    Who,
+    TimeExpression,
 )
 from multicast_harness.scenario.groups import Groups
 from multicast_harness.scenario.source import closest
@@ -65,7 +65,7 @@ class Outcome(StrEnum):
 class Matrix(Strict):
     """The exact set of receivers for each sender. Senders that are not listed are not checked."""
 
-    matrix: dict[str, Who] = Field(
+    matrix: dict[str, HostSelection] = Field(
         description=(
             "For each sender, the nodes that must receive its datagrams. Other nodes must not receive them."
         )
@@ -118,13 +118,13 @@ class Window(Strict):
         "receivers": 'use "to" instead',
     }
 
-    from_: MomentText | None = Field(
+    from_: TimeExpression | None = Field(
         None, alias="from", description="The start of the time window. Defaults to the start of the stream."
     )
-    after: MomentText | None = Field(
+    after: TimeExpression | None = Field(
         None, description='An alias of "from" that reads better with a step name: querier-dies + 10s.'
     )
-    until: MomentText | None = Field(
+    until: TimeExpression | None = Field(
         None, description="The end of the time window. Defaults to the end of the scenario."
     )
     why: str | None = Field(None, description="An explanation to show in the report.")
@@ -152,7 +152,7 @@ class Deliver(Window):
     )
     groups: Groups | None = Field(None, description=_GROUPS)
     to: Audience = Field(("members",), description=_TO)
-    senders: Who = Field(("all",), description=_SENDERS)
+    senders: HostSelection = Field(("all",), description=_SENDERS)
     result: Result = Field(
         description=(
             "The expected delivery: all, none, bounds on the loss, or a matrix of senders and receivers."
@@ -169,7 +169,7 @@ class Stops(Window):
     )
     groups: Groups | None = Field(None, description=_GROUPS)
     to: Audience = Field(("members",), description=_TO)
-    senders: Who = Field(("all",), description=_SENDERS)
+    senders: HostSelection = Field(("all",), description=_SENDERS)
     between: Between = Field(
         description="The last datagram that is delivered must have been sent between these two times."
     )
@@ -187,7 +187,7 @@ class Heals(Window):
     )
     groups: Groups | None = Field(None, description=_GROUPS)
     to: Audience = Field(("members",), description=_TO)
-    senders: Who = Field(("all",), description=_SENDERS)
+    senders: HostSelection = Field(("all",), description=_SENDERS)
     within: Duration = Field(
         description=(
             "The time allowed for recovery, from the start of the window. Every datagram that is sent later "
@@ -217,7 +217,7 @@ class Silence(Window):
     )
     groups: Groups | None = Field(None, description=_GROUPS)
     to: Audience = Field(("members",), description=_TO)
-    senders: Who = Field(("all",), description=_SENDERS)
+    senders: HostSelection = Field(("all",), description=_SENDERS)
     at_most: Length | None = Field(None, description="No receiver may have a gap longer than this.")
     at_least: Length | None = Field(
         None, description="Every receiver must have at least one gap of this length or longer."
@@ -250,25 +250,25 @@ class SwitchState(Strict):
     """The expected tables of a switch at a given time. If the switch has VLANs, name one VLAN (sw1.20)."""
 
     switch: SwitchName = Field(description="The switch (sw1) or one of its VLANs (sw1.20).")
-    at: MomentText = Field(description="The time at which the tables are checked.")
-    groups: dict[Group, Who] | None = Field(
+    at: TimeExpression = Field(description="The time at which the tables are checked.")
+    groups: dict[Group, HostSelection] | None = Field(
         None,
         description=(
             "The expected members of each group, given as ports (p3) or as the neighbours on those ports "
             "(n3, sw2)."
         ),
     )
-    router_ports: Who | None = Field(
+    router_ports: HostSelection | None = Field(
         None,
         description=(
             'The expected router ports, given as ports or as the neighbours on those ports, or "none".'
         ),
     )
-    querier: SeenQuerier | None = Field(
+    querier: ExpectedQuerier | None = Field(
         None, description='The expected address of the IGMP querier, or "none".'
     )
-    mld_router_ports: Who | None = Field(None, description="Like router_ports, but for IPv6.")
-    mld_querier: SeenQuerier6 | None = Field(
+    mld_router_ports: HostSelection | None = Field(None, description="Like router_ports, but for IPv6.")
+    mld_querier: ExpectedQuerier6 | None = Field(
         None, description='The expected link-local address of the MLD querier, or "none".'
     )
     why: str | None = Field(None, description="An explanation to show in the report.")
@@ -290,14 +290,14 @@ class RouterState(Strict):
     }
 
     router: DeviceName = Field(description="A router, or a node that has a querier.")
-    at: MomentText = Field(description="The time at which the state is checked.")
-    querier: SeenQuerier | None = Field(
+    at: TimeExpression = Field(description="The time at which the state is checked.")
+    querier: ExpectedQuerier | None = Field(
         None,
         description=(
             'The expected address of the IGMP querier, which may be the device\'s own address, or "none".'
         ),
     )
-    mld_querier: SeenQuerier6 | None = Field(
+    mld_querier: ExpectedQuerier6 | None = Field(
         None, description='The expected link-local address of the MLD querier, or "none".'
     )
     why: str | None = Field(None, description="An explanation to show in the report.")
@@ -309,7 +309,7 @@ class RouterState(Strict):
         return self
 
 
-class OrWholeNumber:
+class OrInteger:
     """An annotation for bounds that makes the JSON Schema also accept a plain integer."""
 
     def __get_pydantic_json_schema__(
@@ -340,7 +340,7 @@ class Bounds(Strict):
         return self
 
 
-Figure = Annotated[Bounds, OrWholeNumber()]
+IntegerBounds = Annotated[Bounds, OrInteger()]
 """An integer, or bounds on an integer."""
 
 
@@ -355,10 +355,10 @@ class Queries(Window):
         "result": 'use "count: 0" or "count: {at_least: 2}" instead',
     }
 
-    queries: Who = Field(
+    queries: HostSelection = Field(
         description="The nodes and routers that receive the queries. Each is checked separately."
     )
-    count: Figure = Field(description="The expected number of queries, such as 3 or {at_least: 2}.")
+    count: IntegerBounds = Field(description="The expected number of queries, such as 3 or {at_least: 2}.")
     version: Literal[1, 2, 3] | None = Field(None, description="Count only queries of this protocol version.")
     source: str | None = Field(
         None, description="Count only queries from this device, given by name or address."
@@ -383,7 +383,7 @@ class Queries(Window):
     @model_validator(mode="after")
     def _check_protocol(self) -> Self:
         dialect = self.dialect
-        if self.group is not None and not dialect.speaks(self.group):
+        if self.group is not None and not dialect.matches_family(self.group):
             raise ValueError(
                 f"{self.group} is an IPv{self.group.version} group, so it cannot be used with {dialect.name}"
             )
@@ -409,11 +409,11 @@ class Reports(Strict):
     by: Literal["multicast", "unicast", "broadcast"] = Field(
         "multicast", description="How the responses were sent."
     )
-    to: Who = Field(
+    to: HostSelection = Field(
         ("all",),
         description='The nodes whose reports are checked. "all" means every node that runs the tool.',
     )
-    senders: Who = Field(
+    senders: HostSelection = Field(
         ("all",),
         description='The nodes whose responses are checked. "all" means every node that the tool queries.',
     )
@@ -423,14 +423,16 @@ class Reports(Strict):
             "The percentage of requests without a response, including requests before the first response."
         ),
     )
-    duplicates: Figure | None = Field(None, description="The number of duplicate responses.")
-    first: Figure | None = Field(
+    duplicates: IntegerBounds | None = Field(None, description="The number of duplicate responses.")
+    first: IntegerBounds | None = Field(
         None,
         description="The sequence number of the first response. 1 means that no earlier response was lost.",
     )
     last: Between | None = Field(None, description="The last response must arrive between these two times.")
-    distance: Figure | None = Field(None, description="The number of hops between the two nodes.")
-    size: Figure | None = Field(None, description="The UDP payload size of the largest response, in bytes.")
+    distance: IntegerBounds | None = Field(None, description="The number of hops between the two nodes.")
+    size: IntegerBounds | None = Field(
+        None, description="The UDP payload size of the largest response, in bytes."
+    )
     exit: int | None = Field(None, ge=-64, le=255, description="The tool's exit status.")
     why: str | None = Field(None, description="An explanation to show in the report.")
 
@@ -453,17 +455,19 @@ class ClusterState(Strict):
     }
 
     cluster: Name = Field(description="The name of the cluster, as defined under traffic.")
-    at: MomentText = Field(description="The time at which the state is checked.")
-    ring: Literal["whole", "split"] | dict[str, Who] | None = Field(
+    at: TimeExpression = Field(description="The time at which the state is checked.")
+    ring: Literal["whole", "split"] | dict[str, HostSelection] | None = Field(
         None,
         description=(
             "The expected membership: whole (all nodes are in one ring), split (anything else), or the "
             "ring members that each node sees."
         ),
     )
-    quorate: Who | None = Field(None, description="The nodes whose ring has more than half of the votes.")
-    since: MomentText | None = Field(None, description="The time from which new_rings is counted.")
-    new_rings: Figure | None = Field(
+    quorate: HostSelection | None = Field(
+        None, description="The nodes whose ring has more than half of the votes."
+    )
+    since: TimeExpression | None = Field(None, description="The time from which new_rings is counted.")
+    new_rings: IntegerBounds | None = Field(
         None,
         description='The number of times that any node changed its ring after the time given in "since".',
     )
@@ -488,8 +492,8 @@ class Found(Strict):
     }
 
     found: Name = Field(description="The name of the cluster, as defined under traffic.")
-    by: Who = Field(("all",), description="The nodes that perform the discovery.")
-    others: Who = Field(
+    by: HostSelection = Field(("all",), description="The nodes that perform the discovery.")
+    others: HostSelection = Field(
         ("all",), description='The peers that each of these nodes must have discovered, or "none".'
     )
     within: Duration = Field(

@@ -93,7 +93,7 @@ class _Entry:
         return CAUSES.get(self.folder, self.folder.replace("-", " ").capitalize())
 
 
-def page(folder: Path) -> str:
+def render_catalogue(folder: Path) -> str:
     """Render the catalogue of all scenario files under ``folder``, whose subfolders are the causes."""
     entries = sorted((_entry(path, folder) for path in folder.glob(f"*/**/*{_SUFFIX}")), key=_order)
     return "\n".join((_INTRODUCTION, *_index(entries), *_sections(entries)))
@@ -188,7 +188,7 @@ def _wrapped(text: str, bullet: str = "") -> str:
 
 def main(file: Path) -> None:
     """Write the catalogue of the bundled scenarios."""
-    file.write_text(page(shipped.folder("scenarios")), encoding="utf-8")
+    file.write_text(render_catalogue(shipped.folder("scenarios")), encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -22,33 +22,33 @@ from multicast_harness.scenario.values import (
     parse_any_addresses,
     parse_bandwidth,
     parse_between,
-    parse_cable,
     parse_count,
     parse_duration,
+    parse_expected_querier,
     parse_group,
     parse_host_address,
+    parse_host_selection,
     parse_length,
+    parse_link,
     parse_mac,
-    parse_moment,
     parse_mtus,
     parse_names,
     parse_on_off,
     parse_on_off_or_settings,
     parse_pair,
+    parse_percentage,
     parse_rate,
     parse_router_place,
-    parse_seen_querier,
-    parse_share,
     parse_subnet,
     parse_texts,
+    parse_time,
     parse_vlan,
     parse_vlans,
-    parse_who,
 )
 from multicast_harness.scenario.values6 import (
+    parse_expected_querier6,
     parse_host_address6,
     parse_query_source6,
-    parse_seen_querier6,
     parse_subnet6,
 )
 
@@ -111,9 +111,9 @@ class Moment(BaseModel):
         return f"{self.step} {'-' if self.offset_s < 0 else '+'} {seconds(abs(self.offset_s))}"
 
 
-MomentText = Annotated[
+TimeExpression = Annotated[
     Moment,
-    BeforeValidator(parse_moment),
+    BeforeValidator(parse_time),
     _text(
         r"^\d+(\.\d+)?(ms|s|m|h)$|^0$|^[a-zA-Z][\w-]*( *[+-] *\d+(\.\d+)?(ms|s|m|h))?$",
         "260s",
@@ -145,7 +145,7 @@ OnOffOrSettings = Annotated[bool, BeforeValidator(parse_on_off_or_settings), _ON
 """The on/off short form of an option whose long form is a mapping of settings."""
 Rate = Annotated[float, BeforeValidator(parse_rate), _text(r"^\d+(\.\d+)?/(ms|s|m|h)$", "1/s", "10/s", "6/m")]
 """Datagrams per second of scenario time."""
-Share = Annotated[float, BeforeValidator(parse_share), _text(r"^\d+(\.\d+)?%$", "0%", "1%", "12.5%")]
+Share = Annotated[float, BeforeValidator(parse_percentage), _text(r"^\d+(\.\d+)?%$", "0%", "1%", "12.5%")]
 """A fraction from 0 to 1, written as a percentage."""
 Bandwidth = Annotated[
     float, BeforeValidator(parse_bandwidth), _text(r"^\d+(\.\d+)? ?[kMG]?bit/s$", "64kbit/s", "10Mbit/s")
@@ -211,18 +211,18 @@ Subnet6 = Annotated[
     BeforeValidator(parse_subnet6),
     WithJsonSchema({"type": "string", "pattern": r"^[0-9a-fA-F:.]+/\d+$", "examples": ["fd77::/64"]}),
 ]
-SeenQuerier6 = Annotated[IPv6Address | Literal["none"], BeforeValidator(parse_seen_querier6)]
+ExpectedQuerier6 = Annotated[IPv6Address | Literal["none"], BeforeValidator(parse_expected_querier6)]
 _ONE_OR_MORE = {"anyOf": [{"type": "string"}, {"type": "array", "items": {"type": "string"}}]}
 Names = Annotated[tuple[str, ...], BeforeValidator(parse_names), WithJsonSchema(_ONE_OR_MORE)]
 """One or more names."""
 RouterPlace = Annotated[str, BeforeValidator(parse_router_place)]
 """A switch or a switch port."""
-CableName = Annotated[tuple[str, ...], BeforeValidator(parse_cable), WithJsonSchema(_ONE_OR_MORE)]
+LinkName = Annotated[tuple[str, ...], BeforeValidator(parse_link), WithJsonSchema(_ONE_OR_MORE)]
 """A link, identified by a node, a port (sw1:p3) or both of its ends."""
 Texts = Annotated[tuple[str, ...], BeforeValidator(parse_texts), WithJsonSchema(_ONE_OR_MORE)]
-Who = Annotated[
+HostSelection = Annotated[
     tuple[str, ...],
-    BeforeValidator(parse_who),
+    BeforeValidator(parse_host_selection),
     WithJsonSchema({**_ONE_OR_MORE, "examples": ["all", "none", "n1", ["n1", "n2"], "all but n3"]}),
 ]
 """Node names. "all" is not expanded, and may be followed by a "-name" item for each exclusion."""
@@ -234,11 +234,11 @@ Pair = Annotated[
 """Two names."""
 Audience = Annotated[
     tuple[str, ...],
-    BeforeValidator(parse_who),
+    BeforeValidator(parse_host_selection),
     WithJsonSchema(
         {**_ONE_OR_MORE, "examples": ["members", "non-members", "router-ports", "n1", ["n1", "n2"]]}
     ),
 ]
 """Either "members", "non-members" or "router-ports" as a single item, or the names of nodes and routers."""
-SeenQuerier = Annotated[IPv4Address | Literal["none"], BeforeValidator(parse_seen_querier)]
+ExpectedQuerier = Annotated[IPv4Address | Literal["none"], BeforeValidator(parse_expected_querier)]
 Parameter = Annotated[Any, WithJsonSchema({"type": ["string", "number", "boolean"]})]

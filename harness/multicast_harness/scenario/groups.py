@@ -9,7 +9,7 @@ from pydantic import BeforeValidator, WithJsonSchema
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.scenario.values import parse_group
 
-MOST_GROUPS = 256
+MAX_GROUPS = 256
 """The limit per stream. Each group needs a socket on every receiver and an entry in every switch."""
 _EXAMPLE = "expected a range of groups such as 239.1.1.1-239.1.1.33, or a list of groups"
 _DASHES = str.maketrans("\u2013\u2212", "--")
@@ -25,10 +25,8 @@ def parse_groups(value: Any) -> tuple[Address, ...]:
     for part in parts:
         first, last = _parse_range(part)
         count = int(last) - int(first) + 1
-        if len(found) + count > MOST_GROUPS:
-            msg = (
-                f"too many groups for one stream: got {len(found) + count}, but the maximum is {MOST_GROUPS}"
-            )
+        if len(found) + count > MAX_GROUPS:
+            msg = f"too many groups for one stream: got {len(found) + count}, but the maximum is {MAX_GROUPS}"
             raise ValueError(msg)
         found += [parse_group(str(first + step)) for step in range(count)]
     if not found:

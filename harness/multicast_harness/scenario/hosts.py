@@ -23,8 +23,8 @@ from multicast_harness.scenario.fields import (
     Group,
     Length,
     Mac,
-    MomentText,
     OnOff,
+    TimeExpression,
 )
 from multicast_harness.scenario.strict import Strict
 from multicast_harness.scenario.values import parse_words
@@ -198,7 +198,7 @@ class ForgedQuery(ForgedFrame):
     @model_validator(mode="after")
     def _check_version_support(self) -> Self:
         for address in self.addresses():
-            if not self.dialect.speaks(address):
+            if not self.dialect.matches_family(address):
                 other = f"{self.dialect.name} requires IPv{10 - address.version}"
                 message = f"{address} is an IPv{address.version} address, but {other}"
                 raise ValueError(message)
@@ -268,7 +268,7 @@ class Forge(Strict):
     times: int | None = Field(
         None, ge=1, le=10_000, description="The number of packets to send, including the first."
     )
-    until: MomentText | None = Field(
+    until: TimeExpression | None = Field(
         None, description="The time at which the repetition ends. No packet is sent at or after this time."
     )
 

@@ -26,7 +26,7 @@ def known_keys(loc: Sequence[str | int]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(found))
 
 
-def holds_names(loc: Sequence[str | int]) -> bool:
+def has_user_defined_keys(loc: Sequence[str | int]) -> bool:
     """Return whether the keys at a location are user-defined, such as device, stream or VLAN names."""
     return any(get_origin(annotation) is dict for annotation in _annotations(Scenario, tuple(loc)))
 

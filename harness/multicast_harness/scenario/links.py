@@ -13,10 +13,10 @@ from typing import Annotated, Any, ClassVar, Self
 
 from pydantic import Discriminator, Field, Tag, model_validator
 
-from multicast_harness.scenario.fields import Bandwidth, CableName, DeviceName, Duration, Length, Pair, Share
+from multicast_harness.scenario.fields import Bandwidth, DeviceName, Duration, Length, LinkName, Pair, Share
 from multicast_harness.scenario.strict import Strict
 
-MOST_FLAPS = 1000
+MAX_FLAPS = 1000
 
 
 class Only(StrEnum):
@@ -146,10 +146,10 @@ class Flap(Strict):
         "between": 'a flap always affects both directions, so use "link: [n1, sw1]"'
     }
 
-    link: CableName = Field(description="The link, given as a node, a port (sw1:p3) or two switches.")
+    link: LinkName = Field(description="The link, given as a node, a port (sw1:p3) or two switches.")
     down: Length = Field(description="How long the link stays down in each cycle.")
     up: Length = Field(description="How long the link stays up in each cycle.")
-    times: int = Field(ge=1, le=MOST_FLAPS, description="The number of times that the link goes down.")
+    times: int = Field(ge=1, le=MAX_FLAPS, description="The number of times that the link goes down.")
 
 
 class SpanningTree(Strict):

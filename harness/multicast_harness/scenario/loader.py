@@ -14,11 +14,17 @@ from pydantic import TypeAdapter, ValidationError
 
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.scenario import topology, validation_errors
-from multicast_harness.scenario.error_recovery import NO_NETWORK, Doubts, doubts_of, doubts_without, salvage
+from multicast_harness.scenario.error_recovery import (
+    NO_NETWORK,
+    ValidationGaps,
+    find_validation_gaps,
+    gaps_from_removal,
+    salvage,
+)
 from multicast_harness.scenario.flow_style import flow
 from multicast_harness.scenario.model import Scenario, Variant, VariantRole
 from multicast_harness.scenario.profiles import Profile, is_file, read_profile
-from multicast_harness.scenario.roles import indistinct
+from multicast_harness.scenario.roles import find_indistinguishable_fixes
 from multicast_harness.scenario.source import (
     APPENDED,
     FilePosition,
@@ -59,7 +65,7 @@ class LoadedVariant:
     """The user's custom profiles, keyed by their paths as written. Unreadable profiles are omitted."""
     warnings: tuple[Problem, ...] = ()
     """Warnings that result from comparing the variants with each other."""
-    doubts: Doubts | None = None
+    doubts: ValidationGaps | None = None
     """None if the variant is structurally valid.
 
     Otherwise, invalid parts were removed so that the rest could be checked, and this records what can no
@@ -129,10 +135,10 @@ def examine(path: Path) -> tuple[LoadedFile, tuple[Problem, ...]]:
     if not variants:
         raise ScenarioError(tuple(problems))
     if problems:  # a variant can mask an error in its base, but cannot restore what the error removed
-        hidden = doubts_of(_without(tree, frozenset({"variants"})))
-        if hidden != Doubts():
+        hidden = find_validation_gaps(_without(tree, frozenset({"variants"})))
+        if hidden != ValidationGaps():
             variants = [
-                replace(variant, doubts=(variant.doubts or Doubts()) | hidden) for variant in variants
+                replace(variant, doubts=(variant.doubts or ValidationGaps()) | hidden) for variant in variants
             ]
     else:
         variants = _with_warnings(tree, variants)
@@ -141,7 +147,7 @@ def examine(path: Path) -> tuple[LoadedFile, tuple[Problem, ...]]:
 
 
 def _with_warnings(tree: Mapping, variants: list[LoadedVariant]) -> list[LoadedVariant]:
-    found = dict(indistinct([(variant.name, variant.scenario) for variant in variants]))
+    found = dict(find_indistinguishable_fixes([(variant.name, variant.scenario) for variant in variants]))
     return [
         replace(
             variant, warnings=(find(tree, ("variants", variant.name), key=True).problem(found[variant.name]),)
@@ -152,7 +158,7 @@ def _with_warnings(tree: Mapping, variants: list[LoadedVariant]) -> list[LoadedV
     ]
 
 
-def revised(variant: LoadedVariant, *, early: Change, late: Change) -> LoadedVariant:
+def revise_variant(variant: LoadedVariant, *, early: Change, late: Change) -> LoadedVariant:
     """Return the variant with programmatic changes applied and validated as if they were in the file.
 
     ``early`` transforms the tree before its topology is expanded, and ``late`` transforms it afterwards.
@@ -185,7 +191,7 @@ def files(paths: Iterable[Path]) -> tuple[Path, ...]:
     return tuple(sorted(found.values()))
 
 
-def _merged(tree: Mapping, problems: list[Problem]) -> list[tuple[str, Mapping, Doubts | None]]:
+def _merged(tree: Mapping, problems: list[Problem]) -> list[tuple[str, Mapping, ValidationGaps | None]]:
     """Return each variant's name, its tree before topology expansion, and any validation gaps."""
     base = _without(tree, frozenset({"variants"}))
     variants = tree.get("variants")
@@ -198,7 +204,7 @@ def _merged(tree: Mapping, problems: list[Problem]) -> list[tuple[str, Mapping, 
         return [(BASE, base, _all_section_gaps(base))]
     if not variants.entries:
         return [(BASE, base, None)]
-    merged: list[tuple[str, Mapping, Doubts | None]] = []
+    merged: list[tuple[str, Mapping, ValidationGaps | None]] = []
     for key, change in variants.entries:
         problems.extend(_name_errors(key))
         sound, wrong = _validate_change(change, problems)
@@ -215,21 +221,21 @@ def _merge_over(base: Mapping, change: Node) -> Mapping:
     return result
 
 
-def _variant_gaps(base: Mapping, change: Node, wrong: tuple[str, ...]) -> Doubts:
+def _variant_gaps(base: Mapping, change: Node, wrong: tuple[str, ...]) -> ValidationGaps:
     """Return the parts of a variant that cannot be validated once its invalid keys are removed."""
     if not isinstance(change, Mapping):
         return _all_section_gaps(base)
-    doubts = Doubts()
+    doubts = ValidationGaps()
     for name in wrong:
-        doubts |= doubts_without(_merge_over(base, change), (name,))
+        doubts |= gaps_from_removal(_merge_over(base, change), (name,))
     return doubts
 
 
-def _all_section_gaps(tree: Mapping) -> Doubts:
+def _all_section_gaps(tree: Mapping) -> ValidationGaps:
     """Return the validation gaps for a variant that could have added to any section."""
-    doubts = Doubts()
+    doubts = ValidationGaps()
     for section in ("network", "traffic", "timeline"):
-        doubts |= doubts_without(tree, (section,))
+        doubts |= gaps_from_removal(tree, (section,))
     return doubts
 
 
@@ -276,7 +282,7 @@ def _variant(
     path: Path,
     name: str,
     merged: Mapping,
-    doubts: Doubts | None,
+    doubts: ValidationGaps | None,
     problems: list[Problem],
     change: Change = _identity,
 ) -> LoadedVariant | None:
@@ -292,11 +298,11 @@ def _variant(
         except ScenarioError as error:
             problems.extend(error.problems)
             tree = _without(merged, frozenset({"topology"}))
-            doubts = (doubts or Doubts()) | NO_NETWORK
+            doubts = (doubts or ValidationGaps()) | NO_NETWORK
     tree = change(tree)
     scenario = _check(tree, problems)
     if scenario is None:
-        rest = salvage(tree, doubts or Doubts())
+        rest = salvage(tree, doubts or ValidationGaps())
         if rest is None:
             return None
         scenario, tree, doubts = rest.scenario, rest.tree, rest.doubts
@@ -330,7 +336,7 @@ def _custom_profiles(
                 problems.append(place.problem(f'the profile file "{written}" does not exist'))
                 continue
             try:
-                found[written] = read_profile(topology.as_seen(file))
+                found[written] = read_profile(topology.display_path(file))
             except ScenarioError as error:
                 problems.extend(error.problems)
     return found

@@ -48,7 +48,7 @@ from multicast_harness.scenario.strict import Strict
 from multicast_harness.scenario.switches import Switch
 from multicast_harness.scenario.vxlans import Vxlan
 
-MOST_NODES = 1_000_000
+MAX_NODES = 1_000_000
 """The maximum number of nodes in a plan. Each backend has a separate limit for labs."""
 
 TreeSetting = Annotated[
@@ -56,7 +56,7 @@ TreeSetting = Annotated[
     Discriminator(settings_or_switch),
 ]
 
-MOST_NICS = 16
+MAX_NICS = 16
 NicName = Annotated[str, Field(pattern=r"^[A-Za-z][A-Za-z0-9_-]{0,14}$")]
 """A valid Linux interface name. Dots are not allowed, because they separate node and interface."""
 _ACCESS = "The access VLAN of the switch port, if the switch has VLANs. Equivalent to on: sw1.20."
@@ -197,13 +197,13 @@ class Nodes(Plugged):
     count: Count | None = Field(
         None,
         ge=1,
-        le=MOST_NODES,
+        le=MAX_NODES,
         description="The number of identical nodes. For example, n with count 8 creates n1 to n8.",
     )
     nics: dict[NicName, Nic] | None = Field(
         None,
         min_length=1,
-        max_length=MOST_NICS,
+        max_length=MAX_NICS,
         description=(
             "The interfaces of a node that has several. n1.eth1 refers to one interface, and n1 refers to "
             "the default_route interface."
@@ -318,7 +318,7 @@ class Router(Strict):
     nics: dict[NicName, RouterNic] | None = Field(
         None,
         min_length=1,
-        max_length=MOST_NICS,
+        max_length=MAX_NICS,
         description=(
             "The interfaces of a router that has several. r1.eth1 refers to one interface, and r1 refers "
             "to the first."

@@ -20,14 +20,14 @@ from multicast_harness.scenario.source.decoding import decode
 from multicast_harness.scenario.source.reader import MAX_BYTES
 
 KEYS = frozenset({"scenario", "source", "network", "topology", "traffic", "expect", "variants"})
-ENOUGH = 3
+MIN_KEYS = 3
 _MAX_SHOWN = 4
 """The maximum number of file names to list. The remaining files are only counted."""
 
 _KEY_AT_MARGIN = re.compile(r"""^["']?(\w+)["']?[ \t]*:(?=\s|$)""", re.MULTILINE)
 
 
-def is_ours(path: Path) -> bool:
+def is_scenario_file(path: Path) -> bool:
     """Return whether a file is a scenario for this harness. Return False if it cannot be read."""
     try:
         with path.open("rb") as stream:
@@ -38,7 +38,7 @@ def is_ours(path: Path) -> bool:
     return _has_enough_keys(_KEY_AT_MARGIN.findall(text)) or _has_enough_keys(_keys(text, path))
 
 
-def left_out(files: Iterable[Path]) -> str:
+def describe_skipped_files(files: Iterable[Path]) -> str:
     """Return the message about files that were skipped because they belong to other tools."""
     names = [str(file) for file in files]
     more = f" and {len(names) - _MAX_SHOWN} more" if len(names) > _MAX_SHOWN else ""
@@ -46,7 +46,7 @@ def left_out(files: Iterable[Path]) -> str:
 
 
 def _has_enough_keys(keys: list[str]) -> bool:
-    return len(KEYS.intersection(keys)) >= ENOUGH
+    return len(KEYS.intersection(keys)) >= MIN_KEYS
 
 
 def _keys(text: str, path: Path) -> list[str]:

@@ -12,7 +12,7 @@ from multicast_harness.scenario.expectations import Expectation
 from multicast_harness.scenario.model import Scenario, VariantRole
 
 
-def indistinct(variants: Sequence[tuple[str, Scenario]]) -> Iterator[tuple[str, str]]:
+def find_indistinguishable_fixes(variants: Sequence[tuple[str, Scenario]]) -> Iterator[tuple[str, str]]:
     """Yield (name, warning) for each fix that has the same expectations as a fault."""
     faults = [
         (name, _expected(scenario)) for name, scenario in variants if scenario.role is VariantRole.FAULT

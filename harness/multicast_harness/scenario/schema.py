@@ -57,12 +57,12 @@ _VALUES: dict[str, Any] = {
     "Duration": fields.Duration,
     "Group": fields.Group,
     "Length": fields.Length,
-    "Moment": fields.MomentText,
+    "Moment": fields.TimeExpression,
     "Names": fields.Names,
     "OnOff": fields.OnOff,
     "Share": fields.Share,
     "SwitchName": fields.SwitchName,
-    "Who": fields.Who,
+    "Who": fields.HostSelection,
 }
 """Frequently used value types, each of which gets one shared definition."""
 

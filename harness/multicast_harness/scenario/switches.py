@@ -21,13 +21,13 @@ from multicast_harness.scenario.fields import (
     VlanKey,
 )
 from multicast_harness.scenario.group_ranges import Groups
-from multicast_harness.scenario.profiles.loader import MOST_GROUPS
+from multicast_harness.scenario.profiles.loader import MAX_GROUPS
 from multicast_harness.scenario.queriers import MldQuerierSetting, QuerierSetting
 from multicast_harness.scenario.storm_control import StormControl
 from multicast_harness.scenario.strict import Strict
 from multicast_harness.scenario.values import parse_words
 
-MOST_SWITCHES = 9999
+MAX_SWITCHES = 9999
 """The limit imposed by the four decimal digits of the switch number in port MAC addresses."""
 
 
@@ -152,11 +152,11 @@ class SnoopingSettings(Strict):
     most_groups: int | None = Field(
         None,
         ge=0,
-        le=MOST_GROUPS,
+        le=MAX_GROUPS,
         description="The maximum number of groups on the whole switch, or 0 for no limit.",
     )
     most_groups_per_port: int | None = Field(
-        None, ge=0, le=MOST_GROUPS, description="The maximum number of groups per port, or 0 for no limit."
+        None, ge=0, le=MAX_GROUPS, description="The maximum number of groups per port, or 0 for no limit."
     )
     above_most_groups: Literal["refuse", "snooping-off", "all-to-port"] | None = Field(
         None,
@@ -301,7 +301,7 @@ class Switch(SwitchSettings):
     count: Count | None = Field(
         None,
         ge=1,
-        le=MOST_SWITCHES,
+        le=MAX_SWITCHES,
         description=(
             "The number of identical switches. For example, sw with count 3 creates sw1, sw2 and sw3. A "
             'division is rounded up: "100 / 47" gives enough switches for 100 nodes at 47 nodes per switch.'

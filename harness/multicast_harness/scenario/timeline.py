@@ -6,7 +6,7 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness.scenario.fields import CableName, DeviceName, MomentText, Name, SwitchName
+from multicast_harness.scenario.fields import DeviceName, LinkName, Name, SwitchName, TimeExpression
 from multicast_harness.scenario.hosts import Forge
 from multicast_harness.scenario.links import Flap, Impair, Silence
 from multicast_harness.scenario.strict import Strict
@@ -50,7 +50,7 @@ ACTIONS = (
 class Step(Strict):
     """A timeline step, which performs exactly one action at a given time."""
 
-    at: MomentText = Field(
+    at: TimeExpression = Field(
         description=(
             "The time of the step: an absolute time (260s), a step name, or a step name with an offset "
             "(dies + 10s)."
@@ -76,10 +76,10 @@ class Step(Strict):
     stop_mld_querier: SwitchName | None = Field(
         None, description="Stop an MLD querier. Accepts the same values as start_mld_querier."
     )
-    link_down: CableName | None = Field(
+    link_down: LinkName | None = Field(
         None, description="Take a link down. Specify a node, a port (sw1:p3) or two switches."
     )
-    link_up: CableName | None = Field(
+    link_up: LinkName | None = Field(
         None, description="Bring a link up. Accepts the same values as link_down."
     )
     silence: Silence | None = Field(
@@ -89,7 +89,7 @@ class Step(Strict):
     impair: Impair | None = Field(
         None, description="Impair a link from this time on, in addition to any existing impairments."
     )
-    repair: CableName | None = Field(None, description="Remove all impairments and silences from a link.")
+    repair: LinkName | None = Field(None, description="Remove all impairments and silences from a link.")
     flap: Flap | None = Field(None, description="Flap a link: take it down and bring it up repeatedly.")
     join: Membership | None = Field(None, description="Make a node join the group of a stream.")
     leave: Membership | None = Field(None, description="Make a node leave the group of a stream.")

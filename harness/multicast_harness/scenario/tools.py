@@ -8,7 +8,15 @@ from typing import Annotated, Any, ClassVar, Literal, get_args
 
 from pydantic import Field, Tag
 
-from multicast_harness.scenario.fields import DeviceName, Group, Length, Moment, MomentText, Rate, Who
+from multicast_harness.scenario.fields import (
+    DeviceName,
+    Group,
+    HostSelection,
+    Length,
+    Moment,
+    Rate,
+    TimeExpression,
+)
 from multicast_harness.scenario.patterns import Patterned, shape_of
 from multicast_harness.scenario.strict import Strict
 
@@ -29,8 +37,8 @@ class ToolUse(Strict):
             "(system)."
         ),
     )
-    start: MomentText = Field(Moment(), description="The time at which the tool starts.")
-    stop: MomentText | None = Field(
+    start: TimeExpression = Field(Moment(), description="The time at which the tool starts.")
+    stop: TimeExpression | None = Field(
         None,
         description=(
             "The time at which the tool is interrupted. By default, it runs until it exits or the "
@@ -57,7 +65,7 @@ class OmpingUse(ToolUse):
         "size": "omping has a fixed message size",
     }
 
-    omping: Who = Field(description="The nodes that run omping.")
+    omping: HostSelection = Field(description="The nodes that run omping.")
     group: Group | None = Field(
         None,
         description=(
@@ -111,14 +119,14 @@ class SsmpingUse(_SsmpingClient):
         "group": "ssmping always uses the group 232.43.211.234; use asmping to choose a different group",
     }
 
-    ssmping: Who = Field(description="The client nodes that run ssmping.")
+    ssmping: HostSelection = Field(description="The client nodes that run ssmping.")
     version: Literal[4, 6] = Field(4, description="The IP version.")
 
 
 class AsmpingUse(_SsmpingClient):
     """Run asmping on these nodes. They query the server and join a group for any source."""
 
-    asmping: Who = Field(description="The client nodes that run asmping.")
+    asmping: HostSelection = Field(description="The client nodes that run asmping.")
     group: Group = Field(
         description=(
             "The multicast group. Its last octet is replaced by 234. For IPv6, its last 32 bits are "
@@ -136,7 +144,7 @@ class McfirstUse(ToolUse):
         "interval": "mcfirst does not send any packets",
     }
 
-    mcfirst: Who = Field(description="The nodes that run mcfirst.")
+    mcfirst: HostSelection = Field(description="The nodes that run mcfirst.")
     group: Group = Field(description="The multicast group to listen to.")
     port: int = Field(ge=1, le=65535, description="The UDP port.")
     source: DeviceName | None = Field(None, description="Count only datagrams from this node.")
@@ -199,7 +207,7 @@ class CorosyncUse(ToolUse, CorosyncSettings):
         "except_": 'use "except" instead',
     }
 
-    corosync: Who = Field(description="The nodes that run corosync.")
+    corosync: HostSelection = Field(description="The nodes that run corosync.")
     version: Literal[4, 6] = Field(4, description="The IP version, used if no group is given.")
     messages: Rate = Field(2.0, description="The rate at which each node's application sends messages.")
     size: int = Field(
@@ -232,7 +240,7 @@ class DiscoveryUse(ToolUse, Patterned):
         ),
     }
 
-    discovery: Who = Field(("all",), description="The nodes that take part in the discovery.")
+    discovery: HostSelection = Field(("all",), description="The nodes that take part in the discovery.")
     group: Group = Field(description="The IPv4 or IPv6 group to which requests are sent.")
     port: int = Field(ge=1, le=65535, description="The UDP port.")
     ttl: int = Field(1, ge=1, le=255, description="The TTL or hop limit.")

@@ -48,7 +48,7 @@ def use_as_mapping(node: Node) -> Node:
 def network(node: Node, scenario: Path) -> Mapping:
     """Return the network for a ``topology:`` entry. Raises ScenarioError listing all errors."""
     use = _use(node)
-    path = as_seen(_path(use.name, scenario))
+    path = display_path(_path(use.name, scenario))
     tree = read(path)
     try:
         topology = Topology.model_validate(to_data(tree))
@@ -96,7 +96,7 @@ def _path(name: Scalar, scenario: Path) -> Path:
     return there[text]
 
 
-def as_seen(path: Path) -> Path:
+def display_path(path: Path) -> Path:
     """Return a path for display, relative to the current directory if the file is under it."""
     here = Path.cwd()
     return path.relative_to(here) if path.is_relative_to(here) else path

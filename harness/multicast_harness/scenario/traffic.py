@@ -9,7 +9,7 @@ from typing import Annotated, Any, ClassVar
 from pydantic import Discriminator, Field, Tag, model_validator
 
 from multicast_harness.net.wire.membership import Address
-from multicast_harness.scenario.fields import Group, Length, Moment, MomentText, Rate, Who
+from multicast_harness.scenario.fields import Group, HostSelection, Length, Moment, Rate, TimeExpression
 from multicast_harness.scenario.groups import Groups, parse_groups
 from multicast_harness.scenario.patterns import Patterned
 from multicast_harness.scenario.strict import Strict
@@ -36,16 +36,18 @@ class Stream(Patterned):
         ),
     )
     port: int = Field(5405, ge=1, le=65535, description="The UDP port.")
-    senders: Who = Field(("all",), description="The sending nodes. Each node sends its own datagrams.")
-    receivers: Who = Field(("all",), description="The nodes that join the group at the start.")
+    senders: HostSelection = Field(
+        ("all",), description="The sending nodes. Each node sends its own datagrams."
+    )
+    receivers: HostSelection = Field(("all",), description="The nodes that join the group at the start.")
     source_specific: bool = Field(
         False, description="Whether receivers join (source, group) for every sender."
     )
     rate: Rate = Field(1.0, description="The rate at which each sender sends datagrams.")
     size: int = Field(64, ge=16, le=65000, description="The UDP payload size in bytes.")
     ttl: int = Field(1, ge=0, le=255, description="The TTL or hop limit.")
-    start: MomentText = Field(Moment(), description="The time at which the first datagram is sent.")
-    stop: MomentText | None = Field(
+    start: TimeExpression = Field(Moment(), description="The time at which the first datagram is sent.")
+    stop: TimeExpression | None = Field(
         None, description="The time at which sending stops. Defaults to the end of the scenario."
     )
 
@@ -78,7 +80,7 @@ class Mesh(Strict):
         "receivers": 'every node of a mesh is a receiver, so list the nodes under "mesh" instead',
     }
 
-    mesh: Who = Field(description="The nodes in the mesh.")
+    mesh: HostSelection = Field(description="The nodes in the mesh.")
     group: Group = Field(description="The IPv4 or IPv6 destination group.")
     port: int = Field(
         4321, ge=1, le=65534, description="The UDP port for multicast. Unicast uses the next port."
@@ -86,8 +88,8 @@ class Mesh(Strict):
     interval: Length = Field(1.0, description="The interval between a node's datagrams.")
     size: int = Field(64, ge=16, le=65000, description="The UDP payload size in bytes.")
     ttl: int = Field(64, ge=0, le=255, description="The TTL or hop limit.")
-    start: MomentText = Field(Moment(), description="The time at which the first datagrams are sent.")
-    stop: MomentText | None = Field(
+    start: TimeExpression = Field(Moment(), description="The time at which the first datagrams are sent.")
+    stop: TimeExpression | None = Field(
         None, description="The time at which sending stops. Defaults to the end of the scenario."
     )
 

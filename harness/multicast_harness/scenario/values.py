@@ -19,7 +19,7 @@ _VLAN = re.compile(r"[1-9][0-9]{0,3}")
 _IN_A_VLAN = re.compile(r"(?P<switch>.+)\.(?P<vlan>[0-9]+)")
 _SECONDS_PER_UNIT = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 
-MOST_A_SECOND = 10_000
+MAX_RATE_PER_S = 10_000
 """The maximum rate. A single process cannot send and record more without falling behind."""
 LAST_VLAN = 4094
 _THIS_NETWORK = IPv4Network("0.0.0.0/8")
@@ -42,7 +42,7 @@ def parse_length(value: Any) -> float:
     return seconds
 
 
-def parse_moment(value: Any) -> dict[str, str | float | None]:
+def parse_time(value: Any) -> dict[str, str | float | None]:
     """Parse ``260s``, ``querier-dies`` or ``querier-dies + 10s`` to the fields of a Moment."""
     if isinstance(value, bool) or not isinstance(value, str | int | float):
         raise ValueError(_TIME_HINT)
@@ -60,7 +60,7 @@ def parse_moment(value: Any) -> dict[str, str | float | None]:
 def parse_between(value: Any) -> tuple[dict[str, str | float | None], ...]:
     """Parse a pair of times."""
     if isinstance(value, list | tuple) and len(value) == 2:
-        return tuple(parse_moment(item) for item in value)
+        return tuple(parse_time(item) for item in value)
     raise ValueError("expected a list of two times, such as [260s, 270s]")
 
 
@@ -91,13 +91,13 @@ def parse_on_off_or_settings(value: Any) -> bool:
 def parse_rate(value: Any) -> float:
     """Parse ``10/s`` or ``6/m`` to datagrams per second."""
     match = re.fullmatch(r"([0-9]+(?:\.[0-9]+)?)\s*/\s*(ms|s|m|h)", str(value))
-    if match is None or not 0 < float(match[1]) / _SECONDS_PER_UNIT[match[2]] <= MOST_A_SECOND:
-        msg = f'"{value}" is not a valid rate; use a value such as 10/s or 6/m, up to {MOST_A_SECOND}/s'
+    if match is None or not 0 < float(match[1]) / _SECONDS_PER_UNIT[match[2]] <= MAX_RATE_PER_S:
+        msg = f'"{value}" is not a valid rate; use a value such as 10/s or 6/m, up to {MAX_RATE_PER_S}/s'
         raise ValueError(msg)
     return float(match[1]) / _SECONDS_PER_UNIT[match[2]]
 
 
-def parse_share(value: Any) -> float:
+def parse_percentage(value: Any) -> float:
     """Parse a percentage such as ``12.5%`` to a fraction from 0 to 1."""
     match = re.fullmatch(r"([0-9]+(?:\.[0-9]+)?)\s*%", str(value))
     if match is None:
@@ -255,7 +255,7 @@ def parse_vlans(value: Any) -> Any:
     return {vlan: {} for vlan in vlans}
 
 
-def parse_seen_querier(value: Any) -> IPv4Address | str:
+def parse_expected_querier(value: Any) -> IPv4Address | str:
     """Parse an IPv4 address or ``none``."""
     try:
         return "none" if value == "none" else parse_address(value)
@@ -264,7 +264,7 @@ def parse_seen_querier(value: Any) -> IPv4Address | str:
         raise ValueError(msg) from error
 
 
-def parse_cable(value: Any) -> tuple[str, ...]:
+def parse_link(value: Any) -> tuple[str, ...]:
     """Parse a link, given as one name (a node, or a port such as sw1:p3) or as both of its ends."""
     cable = "expected a link, given as a node, a port (sw1:p3) or both of its ends ([sw1, sw2])"
     if isinstance(value, dict):
@@ -325,7 +325,7 @@ def parse_texts(value: Any) -> tuple[str, ...]:
     return tuple(text.strip() for text in texts)
 
 
-def parse_who(value: Any) -> tuple[str, ...]:
+def parse_host_selection(value: Any) -> tuple[str, ...]:
     """Parse a host list: ``all``, ``none``, ``n1``, ``[n1, n2]``, ``all but n3`` or ``all but n3, n4``."""
     if isinstance(value, str):
         words = value.strip()

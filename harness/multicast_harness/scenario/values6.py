@@ -88,7 +88,7 @@ def parse_query_source6(value: Any) -> IPv6Address:
     return address
 
 
-def parse_seen_querier6(value: Any) -> IPv6Address | str:
+def parse_expected_querier6(value: Any) -> IPv6Address | str:
     """Parse an IPv6 address or ``none``."""
     return "none" if value == "none" else parse_address6(value)
 

@@ -13,10 +13,10 @@ from pathlib import Path
 
 from multicast_harness.engine.runner import backends
 from multicast_harness.engine.runner.limit_locations import problem
-from multicast_harness.errors import Problem, ScenarioError, unwritten
+from multicast_harness.errors import Problem, ScenarioError, write_error
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._redaction import redact_draft
-from multicast_harness.ingest.draft._repair import fitted, locate, without
+from multicast_harness.ingest.draft._repair import fit_to_scenario, locate, remove_invalid_values
 from multicast_harness.ingest.draft._yaml_edit import paths_at
 from multicast_harness.ingest.draft.model import Draft
 from multicast_harness.ingest.draft.text import scenario_text
@@ -36,19 +36,19 @@ class ValidDraft:
 
 def valid_draft(draft: Draft, configurations: Sequence[Configuration]) -> ValidDraft:
     """Return a draft that passes ``mcast check``. Raises ScenarioError with positions in the input files."""
-    draft = fitted(redact_draft(draft, configurations), configurations)
-    if not problems_of(scenario_text(draft, ())):
+    draft = fit_to_scenario(redact_draft(draft, configurations), configurations)
+    if not validate_text(scenario_text(draft, ())):
         return ValidDraft(draft=draft, speed=_SPEEDS[0])
     for _ in range(_MAX_ROUNDS):
         text = scenario_text(draft, (), max_speed=_SPEEDS[-1])
-        problems = problems_of(text)
+        problems = validate_text(text)
         if not problems:
             speeds = (
-                speed for speed in _SPEEDS if not problems_of(scenario_text(draft, (), max_speed=speed))
+                speed for speed in _SPEEDS if not validate_text(scenario_text(draft, (), max_speed=speed))
             )
             return ValidDraft(draft=draft, speed=next(speeds))
         paths = list(paths_at(text, ((item.line, item.column) for item in problems)))
-        repaired = without(
+        repaired = remove_invalid_values(
             draft, dict(zip(paths, (item.message for item in problems), strict=True)), configurations
         )
         if repaired == draft:
@@ -62,7 +62,7 @@ def valid_draft(draft: Draft, configurations: Sequence[Configuration]) -> ValidD
     raise ScenarioError(tuple(errors))
 
 
-def problems_of(text: str, beside: Path | None = None) -> tuple[Problem, ...]:
+def validate_text(text: str, beside: Path | None = None) -> tuple[Problem, ...]:
     """Return the errors that ``mcast check`` would report for a text. Raises HostError.
 
     Relative paths in the text are resolved from the folder of ``beside``, and errors name that file.
@@ -71,7 +71,7 @@ def problems_of(text: str, beside: Path | None = None) -> tuple[Problem, ...]:
     try:
         handle, name = tempfile.mkstemp(prefix=".mcast-", suffix=".tmp", dir=folder)
     except OSError as error:
-        raise unwritten(beside or "a temporary file", error, option="-o FILE" if beside else "") from error
+        raise write_error(beside or "a temporary file", error, option="-o FILE" if beside else "") from error
     file = Path(name)
     try:
         with os.fdopen(handle, "wb") as stream:
@@ -81,7 +81,7 @@ def problems_of(text: str, beside: Path | None = None) -> tuple[Problem, ...]:
     except ScenarioError as error:
         found = list(error.problems)
     except OSError as error:
-        raise unwritten(beside or "a temporary file", error, option="-o FILE" if beside else "") from error
+        raise write_error(beside or "a temporary file", error, option="-o FILE" if beside else "") from error
     finally:
         file.unlink(missing_ok=True)
     return tuple(replace(item, file=beside) if beside and item.file == file else item for item in found)

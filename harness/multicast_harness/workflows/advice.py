@@ -18,13 +18,13 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.html.customer import Advice, Change, Device
 from multicast_harness.scenario.loader import LoadedFile, LoadedVariant, load
 from multicast_harness.scenario.model import VariantRole
-from multicast_harness.workflows.emit.hosts import lines_between
-from multicast_harness.workflows.emit.network import Part
+from multicast_harness.workflows.emit.hosts import commands_between
+from multicast_harness.workflows.emit.network import DeviceCommands
 from multicast_harness.workflows.emit.steps import Step
-from multicast_harness.workflows.emit.substitution import in_words
-from multicast_harness.workflows.fix.search import changed, search
-from multicast_harness.workflows.rollout.formatting import told, until_then
-from multicast_harness.workflows.rollout.transition import forecast, ways
+from multicast_harness.workflows.emit.substitution import fill_placeholders
+from multicast_harness.workflows.fix.search import apply_changes, find_fixes
+from multicast_harness.workflows.rollout.formatting import format_forecast, format_transition
+from multicast_harness.workflows.rollout.transition import forecast, predict_transitions
 
 _SEARCH_TIMEOUT_S = 20.0
 
@@ -34,7 +34,7 @@ class _Remedy:
     """The plan of a fixed network, and the configuration commands that apply the fix."""
 
     plan: Plan
-    parts: tuple[Part, ...]
+    parts: tuple[DeviceCommands, ...]
 
     @property
     def doubts(self) -> tuple[bool, bool]:
@@ -60,8 +60,10 @@ def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
     ]
     advice = Advice(
         devices=tuple(map(_device, remedy.parts)),
-        until_then=tuple(until_then(forecast(variant))),
-        meanwhile=tuple(line.strip() for line in told(ways(variant, remedy.plan))),
+        until_then=tuple(format_forecast(forecast(variant))),
+        meanwhile=tuple(
+            line.strip() for line in format_transition(predict_transitions(variant, remedy.plan))
+        ),
         names={name: meaning for step in steps for name, meaning in step.names.items()},
     )
     return advice, remedy.plan
@@ -90,7 +92,7 @@ def _declared_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
 
 def _remedy_from(variant: LoadedVariant, fix: LoadedVariant) -> _Remedy | None:
     try:
-        parts = lines_between(variant.scenario, fix.scenario)
+        parts = commands_between(variant.scenario, fix.scenario)
     except KeyError:  # the fix has different devices, and commands cannot add a device
         return None
     plan = build(fix)
@@ -105,18 +107,18 @@ def _searched_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
     expect = next((candidate for candidate in file.variants if candidate.role is VariantRole.FIX), None)
     if expect is None and variant.role is VariantRole.FAULT:
         return None  # the variant expects the fault itself
-    found = search(variant, build(variant), expect=expect, within_s=_SEARCH_TIMEOUT_S)
+    found = find_fixes(variant, build(variant), expect=expect, within_s=_SEARCH_TIMEOUT_S)
     for fix in found.fixes[:1]:
-        after = changed(variant, fix.moves, expect)
-        return _Remedy(plan=fix.plan, parts=lines_between(variant.scenario, after.scenario))
+        after = apply_changes(variant, fix.moves, expect)
+        return _Remedy(plan=fix.plan, parts=commands_between(variant.scenario, after.scenario))
     return None
 
 
-def _device(part: Part) -> Device:
+def _device(part: DeviceCommands) -> Device:
     return Device(
         name=part.device,
         title=part.title if part.platform is not None else "",
-        typed=in_words(part.platform.typed) if part.platform is not None else "",
+        typed=fill_placeholders(part.platform.typed) if part.platform is not None else "",
         changes=tuple(_change(step) for step in part.steps.steps),
         by_hand=part.steps.without,
     )

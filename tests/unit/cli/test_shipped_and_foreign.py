@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.diagnostics.diagnosis.causes import KINDS
+from multicast_harness.diagnostics.diagnosis.causes import KNOWN_CAUSES
 from multicast_harness.errors import ExitCode
 
 Mcast = Callable[..., Any]
@@ -53,7 +53,7 @@ def test_what_is_nowhere_is_said_to_be(
 
 
 def test_what_mcast_read_offers_to_run_exists() -> None:
-    offered = [f"scenarios/{kind.catalogue}.scenario.yaml" for kind in KINDS if kind.catalogue]
+    offered = [f"scenarios/{kind.catalogue}.scenario.yaml" for kind in KNOWN_CAUSES if kind.catalogue]
     assert offered
     assert [path for path in offered if not (ROOT / path).is_file()] == []
 

@@ -162,7 +162,7 @@ def test_the_probe_tools_accept_the_commands_in_the_readme():
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
     arguments = dict(re.findall(r"^ {4}mcast (listen|omping) (.*?) *[|#]", readme, re.MULTILINE))
     assert listen.parser().parse_args(arguments["listen"].split()).interface == "eth0"
-    assert omping_arguments.arguments(arguments["omping"].split()).hosts == ("n1", "n2", "n3")
+    assert omping_arguments.parse_arguments(arguments["omping"].split()).hosts == ("n1", "n2", "n3")
 
 
 def test_every_plugin_option_is_documented():

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 from multicast_harness.diagnostics.diagnosis.facts import QuerierSeen
 from multicast_harness.ingest.configs import read as configurations
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.base.model import State
 from multicast_harness.ingest.outputs import read
-from multicast_harness.ingest.outputs.base.output_format import quick
+from multicast_harness.ingest.outputs.base.output_format import build_prefilter
 from multicast_harness.workflows.emit import data
 from multicast_harness.workflows.emit.model import Kind
 
@@ -44,10 +44,10 @@ def test_the_command_templates_are_valid(tmp_path: Path, monkeypatch: pytest.Mon
 def test_a_show_command_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
     module: dict[str, object] = {}
     exec(code("Adding a show command"), module)
-    shapes = module["SHAPES"]
+    shapes = module["FORMATS"]
     assert isinstance(shapes, tuple)
-    monkeypatch.setattr(read, "SHAPES", shapes)
-    monkeypatch.setattr(read, "_MAY_BEGIN", quick(shapes))
+    monkeypatch.setattr(read, "FORMATS", shapes)
+    monkeypatch.setattr(read, "_MAY_BEGIN", build_prefilter(shapes))
     (found,) = read.read("IGMP querier of VLAN 20: 10.0.0.254\n").facts
     assert isinstance(found, QuerierSeen)
     assert (found.vlan, found.address) == ("20", "10.0.0.254")
@@ -69,4 +69,4 @@ def test_a_configuration_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
     found = configurations.read("! Acme\nhostname core\nno ip igmp snooping\nip igmp filter 7\n")
     assert found is not None
     assert (found.device.host, found.device.snooping.state) == ("core", State.DISABLED)
-    assert found.ledger.counts()[Fate.NOT_UNDERSTOOD] == 1
+    assert found.ledger.counts()[LineStatus.NOT_UNDERSTOOD] == 1

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness.name_matching import UnknownNameError
-from multicast_harness.plan.live_steps import LiveScenario, StepError, every_cable
+from multicast_harness.plan.live_steps import LiveScenario, StepError, all_link_ends
 from multicast_harness.plan.types.model import ActionKind
 from multicast_harness.scenario.loader import load
 
@@ -123,4 +123,4 @@ def test_every_cable_can_be_built_to_delay(scenario: LiveScenario) -> None:
     plan = delayed.with_steps(("impair: {between: [n1, sw1], delay: 1s}",), 1.0, scenario.plan()).plan()
 
     assert plan.relayed
-    assert set(plan.relayed) < set(every_cable(plan))
+    assert set(plan.relayed) < set(all_link_ends(plan))

@@ -121,7 +121,7 @@ def test_a_rule_for_unregistered_groups_set_by_hand_holds_always(tmp_path: Path)
 
 def test_a_profile_that_queries_by_itself(tmp_path: Path) -> None:
     plan = planned(tmp_path, BASE.replace("juniper-ex", "hp-procurve-data-driven, snooping: on"))
-    querier = plan.switch("sw2").behaviour[Dialect.IGMP].standing_querier()
+    querier = plan.switch("sw2").behaviour[Dialect.IGMP].effective_querier()
     assert querier is not None and querier.address == IPv4Address("10.77.254.2")
 
 

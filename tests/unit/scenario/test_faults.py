@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from multicast_harness.scenario.faults import page
+from multicast_harness.scenario.faults import render_catalogue
 
 ROOT = Path(__file__).parents[3]
 
@@ -29,13 +29,13 @@ variants:
 
 def test_the_shipped_page_is_fresh() -> None:
     shipped = (ROOT / "docs/guides/faults.md").read_text(encoding="utf-8")
-    assert shipped == page(ROOT / "scenarios"), "run: make faults"
+    assert shipped == render_catalogue(ROOT / "scenarios"), "run: make faults"
 
 
 def test_an_entry_contains_all_descriptive_fields(tmp_path: Path) -> None:
     (tmp_path / "my-cause").mkdir()
     (tmp_path / "my-cause" / "silent.scenario.yaml").write_text(FILE, encoding="utf-8")
-    text = page(tmp_path)
+    text = render_catalogue(tmp_path)
     assert "| it stops | My cause | [silent](#silent) |\n| it never worked | My cause | [silent]" in text
     assert text.endswith("""\
 ## My cause
@@ -65,7 +65,7 @@ def test_the_most_common_symptom_comes_first(tmp_path: Path) -> None:
         (tmp_path / folder).mkdir(exist_ok=True)
         text = FILE.replace("[it stops, it never worked]", symptom)
         (tmp_path / folder / f"{name}.scenario.yaml").write_text(text, encoding="utf-8")
-    rows = re.findall(r"^\| (.*?) ?\| (.*) \| \[(\w)\]", page(tmp_path), re.MULTILINE)
+    rows = re.findall(r"^\| (.*?) ?\| (.*) \| \[(\w)\]", render_catalogue(tmp_path), re.MULTILINE)
     expected = [
         ("usual", "VLANs", "b"),
         ("", "Host configuration and behaviour", "c"),

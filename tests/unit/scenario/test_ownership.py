@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from multicast_harness.scenario.loader import files
 from multicast_harness.scenario.model import Scenario
-from multicast_harness.scenario.ownership import KEYS, is_ours, left_out
+from multicast_harness.scenario.ownership import KEYS, describe_skipped_files, is_scenario_file
 
 ROOT = Path(__file__).parents[3]
 OURS = """\
@@ -20,7 +20,7 @@ expect: [{deliver: totem, result: all}]
 def is_ours_with(folder, text):
     path = folder / "x.scenario.yaml"
     path.write_bytes(text if isinstance(text, bytes) else text.encode())
-    return is_ours(path)
+    return is_scenario_file(path)
 
 
 @pytest.mark.parametrize(
@@ -59,16 +59,16 @@ def test_not_ours(tmp_path, text):
 
 
 def test_what_cannot_be_read_is_not_ours(tmp_path):
-    assert not is_ours(tmp_path / "gone.scenario.yaml")
+    assert not is_scenario_file(tmp_path / "gone.scenario.yaml")
 
 
 def test_every_scenario_with_a_network_is_ours():
     required = {name for name, field in Scenario.model_fields.items() if field.is_required()}
     assert required == {"scenario", "source"}
     assert required | {"network", "topology", "variants"} <= KEYS <= set(Scenario.model_fields)
-    assert all(is_ours(path) for path in files([ROOT / "scenarios"]))
+    assert all(is_scenario_file(path) for path in files([ROOT / "scenarios"]))
 
 
 def test_many_are_counted():
-    told = left_out(Path(f"{number}.scenario.yaml") for number in range(6))
+    told = describe_skipped_files(Path(f"{number}.scenario.yaml") for number in range(6))
     assert told.endswith("0.scenario.yaml, 1.scenario.yaml, 2.scenario.yaml, 3.scenario.yaml and 2 more")

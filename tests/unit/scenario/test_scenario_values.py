@@ -20,13 +20,13 @@ from multicast_harness.scenario import values
     ],
 )
 def test_moment(text: object, fields: dict[str, object]) -> None:
-    assert values.parse_moment(text) == fields
+    assert values.parse_time(text) == fields
 
 
 @pytest.mark.parametrize("text", ["lost + 10", "lost plus 10s", "5", 5, 5.5, True, None, [], {"offset_s": 1}])
 def test_moment_refused(text: object) -> None:
     with pytest.raises(ValueError, match=r"valid time|duration|expected a time such as 260s"):
-        values.parse_moment(text)
+        values.parse_time(text)
 
 
 def test_rate() -> None:
@@ -38,10 +38,10 @@ def test_rate() -> None:
 
 
 def test_share() -> None:
-    assert values.parse_share("12.5%") == 0.125
+    assert values.parse_percentage("12.5%") == 0.125
     for wrong in ("101%", "0.5", 0.5, "half", None):
         with pytest.raises(ValueError, match="is not a valid percentage"):
-            values.parse_share(wrong)
+            values.parse_percentage(wrong)
 
 
 def test_numbers_are_no_addresses() -> None:
@@ -72,13 +72,13 @@ def test_subnet() -> None:
 
 
 def test_who() -> None:
-    assert values.parse_who("none") == ()
-    assert values.parse_who("n1, n2") == ("n1", "n2")
-    assert values.parse_who("all but n3, n4") == ("all", "-n3", "-n4")
-    assert values.parse_who(["n1"]) == ("n1",)
+    assert values.parse_host_selection("none") == ()
+    assert values.parse_host_selection("n1, n2") == ("n1", "n2")
+    assert values.parse_host_selection("all but n3, n4") == ("all", "-n3", "-n4")
+    assert values.parse_host_selection(["n1"]) == ("n1",)
     for wrong in (5, [5], "n1,,n2", "all but ", {"n1": 1}):
         with pytest.raises(ValueError, match="name"):
-            values.parse_who(wrong)
+            values.parse_host_selection(wrong)
 
 
 def test_a_router_is_in_one_place() -> None:

@@ -54,10 +54,10 @@ def test_queries_come_from_the_link_or_from_nobody() -> None:
 
 
 def test_seen_querier() -> None:
-    assert values6.parse_seen_querier6("none") == "none"
-    assert values6.parse_seen_querier6("fe80::1") == IPv6Address("fe80::1")
+    assert values6.parse_expected_querier6("none") == "none"
+    assert values6.parse_expected_querier6("fe80::1") == IPv6Address("fe80::1")
     with pytest.raises(ValueError, match="is not an IPv6 address"):
-        values6.parse_seen_querier6("10.77.0.1")
+        values6.parse_expected_querier6("10.77.0.1")
 
 
 def test_subnet() -> None:

@@ -1,7 +1,8 @@
 """Comparison of the verdicts, switch tables and deliveries of two runs of one plan.
 
-Differences that randomness explains are ignored (see ``Tolerance``, ``Limits`` and ``Chances``). Differences
-that the test host could have caused are reported as doubts. See docs/internals/decisions/0010-comparison.md.
+Differences that randomness explains are ignored (see ``Tolerance``, ``Limits`` and ``RandomImpairments``).
+Differences that the test host could have caused are reported as doubts. See
+docs/internals/decisions/0010-comparison.md.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from multicast_harness.analysis.comparison.deliveries import Deliveries
 from multicast_harness.analysis.comparison.divergence import PathsOfRuns
 from multicast_harness.analysis.comparison.limits import Limits
 from multicast_harness.analysis.comparison.model import Comparison, Difference, DifferenceKind
-from multicast_harness.analysis.comparison.randomness import Sides, chances_of
+from multicast_harness.analysis.comparison.randomness import LossyLinkSides, find_random_impairments
 from multicast_harness.analysis.comparison.reports import report_differences
 from multicast_harness.analysis.comparison.series import read
 from multicast_harness.analysis.comparison.tables import TableDifference, table_differences
@@ -21,7 +22,7 @@ from multicast_harness.analysis.comparison.tolerance import tolerance_of
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Membership, Record
 from multicast_harness.analysis.verdicts import phrases
-from multicast_harness.analysis.verdicts.host_load import last_moment_s, losses
+from multicast_harness.analysis.verdicts.host_load import end_time_s, losses
 from multicast_harness.analysis.verdicts.judge import judge_history
 from multicast_harness.analysis.verdicts.model import Status, Verdict
 from multicast_harness.plan.types.model import ExpectTables, Plan
@@ -52,10 +53,10 @@ class _Pair:
 
     def comparison(self) -> Comparison:
         """Find all differences between the two runs."""
-        chances = chances_of(self._plan)
-        sides = Sides(self._plan, chances)
+        chances = find_random_impairments(self._plan)
+        sides = LossyLinkSides(self._plan, chances)
         found = table_differences(self._plan, *self._tables, self._limits, self._until_s)
-        by_chance = [table for table in found if sides.is_chance(table.line.device, table.line.port)]
+        by_chance = [table for table in found if sides.is_random(table.line.device, table.line.port)]
         chosen = [table for table in found if table not in by_chance]
         loose = frozenset(table.line.device for table in by_chance)
         deliveries = Deliveries(
@@ -75,7 +76,7 @@ class _Pair:
         certain: list[Difference] = []
         for difference in differences:
             if why := self._host_drops(difference):
-                doubts.append(f"{difference.hop} at {phrases.moment(difference.at_s)}: {why}")
+                doubts.append(f"{difference.hop} at {phrases.format_time(difference.at_s)}: {why}")
             else:
                 certain.append(difference)
         chance = tuple(
@@ -141,7 +142,7 @@ class _Pair:
         yield from (
             (verdict, other)
             for verdict, other in zip(ours, theirs, strict=True)
-            if verdict.status is not other.status and last_moment_s(verdict.expectation) <= self._until_s
+            if verdict.status is not other.status and end_time_s(verdict.expectation) <= self._until_s
         )
 
     def _of_verdicts(self, loose: frozenset[str]) -> Iterator[Difference]:
@@ -151,12 +152,12 @@ class _Pair:
                 continue
             failed = ours if ours.status is Status.FAILED else theirs
             wrong = failed.first_wrong
-            at_s = last_moment_s(expectation) if wrong is None else wrong.at_s
+            at_s = end_time_s(expectation) if wrong is None else wrong.at_s
             place = expectation.where.file.name if wrong is None else wrong.receiver
             yield Difference(
                 subject=DifferenceKind.VERDICT,
                 at_s=at_s,
-                until_s=last_moment_s(expectation),
+                until_s=end_time_s(expectation),
                 hop=expectation.switch if isinstance(expectation, ExpectTables) else place,
                 left=(
                     f"evaluates the expectation on line {expectation.where.line} as {ours.status.value}: "
@@ -182,7 +183,7 @@ class _Pair:
             if not history.complete:
                 yield (
                     f"{name} did not finish, so the runs were compared only up to "
-                    f"{phrases.moment(self._until_s)}"
+                    f"{phrases.format_time(self._until_s)}"
                 )
 
     def _host_drops(self, difference: Difference) -> str:

@@ -9,7 +9,7 @@ from multicast_harness.analysis.comparison.datagrams import UnequalRows, unequal
 from multicast_harness.analysis.comparison.divergence import PathsOfRuns
 from multicast_harness.analysis.comparison.limits import Limits
 from multicast_harness.analysis.comparison.model import Difference, DifferenceKind
-from multicast_harness.analysis.comparison.randomness import Chances, bound
+from multicast_harness.analysis.comparison.randomness import RandomImpairments, bound
 from multicast_harness.analysis.comparison.series import Span
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import near
@@ -47,7 +47,7 @@ class Deliveries:
         right: History,
         limits: Limits,
         paths: PathsOfRuns,
-        chances: Chances,
+        chances: RandomImpairments,
         *,
         loose: frozenset[str],
         until_s: float,
@@ -137,4 +137,4 @@ def _describe_deliveries(
     if until_s is None:
         return f"{verb} {total - missing or 'none'}{doubled}"
     datagrams = f"{phrases.count(total, 'datagram')} of {rows.stream.name} from {rows.sender} to {rows.host}"
-    return f"{verb} {total - missing or 'none'} of {datagrams}{doubled} until {phrases.moment(until_s)}"
+    return f"{verb} {total - missing or 'none'} of {datagrams}{doubled} until {phrases.format_time(until_s)}"

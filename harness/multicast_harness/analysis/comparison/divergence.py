@@ -6,7 +6,7 @@ A datagram is known to have passed a switch in both runs if another host on that
 from __future__ import annotations
 
 from multicast_harness.analysis.comparison.datagrams import UnequalRows
-from multicast_harness.analysis.explanation.network_state import Scene
+from multicast_harness.analysis.explanation.network_state import NetworkState
 from multicast_harness.analysis.explanation.path import path_between
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.plan.types.model import End
@@ -18,7 +18,7 @@ class PathsOfRuns:
     def __init__(self, left: History, right: History) -> None:
         self._plan = left.plan
         self._histories = left, right
-        self._scene = Scene(left)
+        self._scene = NetworkState(left)
 
     def ends(self, sender: str, host: str, at_s: float) -> tuple[End, ...]:
         """Return the link ends through which a datagram leaves the sender and each switch on its path."""

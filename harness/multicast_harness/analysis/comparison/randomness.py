@@ -28,7 +28,7 @@ Cable = tuple[End, End]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Chances:
+class RandomImpairments:
     """The link ends with random behaviour, grouped by their effect on datagrams and tables."""
 
     lossy: tuple[ImpairedEnd, ...]
@@ -51,13 +51,13 @@ class Chances:
         return any(end in self.doubling for end in ends)
 
 
-def chances_of(plan: Plan) -> Chances:
+def find_random_impairments(plan: Plan) -> RandomImpairments:
     """Collect the plan's random impairments, both initial and added by the timeline."""
     ends = (*plan.impaired, *(impaired for action in plan.actions for impaired in action.impaired))
     lossy = (
         impaired for impaired in ends if any(_is_lossy(impairment) for impairment in impaired.impairments)
     )
-    return Chances(
+    return RandomImpairments(
         lossy=(*lossy, *_towards_storm_control(plan)),
         doubling=frozenset(
             impaired.end
@@ -111,10 +111,10 @@ def bound(total: int, missing: int, slack: float) -> float:
     return _SIGMAS * math.sqrt(2 * total * share * (1 - share)) + slack + 1
 
 
-class Sides:
+class LossyLinkSides:
     """The devices on either side of each link that randomly loses queries and reports."""
 
-    def __init__(self, plan: Plan, chances: Chances) -> None:
+    def __init__(self, plan: Plan, chances: RandomImpairments) -> None:
         self._plan = plan
         self._cables = tuple(_cables(plan))
         self._ports = {
@@ -127,7 +127,7 @@ class Sides:
             if any(end in chances.control for end in cable)
         )
 
-    def is_chance(self, device: str, port: str) -> bool:
+    def is_random(self, device: str, port: str) -> bool:
         """Return whether a device's entry for a port depends on such a link.
 
         An empty port means the querier.

@@ -10,12 +10,12 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness.analysis.observations.model import Mode, Record, TableLine
+from multicast_harness.analysis.observations.model import Mode, Record, TableUpdate
 from multicast_harness.net.protocols.causes import NO_CAUSE, Cause
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, order=True)
-class Line:
+class TableKey:
     """Identifies a table entry of a device. ``table`` is "member", "router-port", "querier" or "mode"."""
 
     device: str
@@ -26,7 +26,7 @@ class Line:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Turn:
+class StateChange:
     """A change to ``state`` at ``at_s``, with the cause recorded by the run."""
 
     at_s: float
@@ -34,28 +34,28 @@ class Turn:
     cause: Cause = NO_CAUSE
 
 
-NEVER = Turn(at_s=0.0, state=None)
+NEVER = StateChange(at_s=0.0, state=None)
 
 
 @dataclass(slots=True)
 class Series:
     """The states of one entry in one run, in chronological order. The last change at a given time wins."""
 
-    turns: list[Turn] = field(default_factory=list)
+    turns: list[StateChange] = field(default_factory=list)
 
-    def add(self, turn: Turn) -> None:
+    def add(self, turn: StateChange) -> None:
         """Append a state change, ignoring it if the state stays the same."""
         if self.turns and turn.at_s <= self.turns[-1].at_s:
             self.turns.pop()
         if (self.turns[-1].state if self.turns else None) != turn.state:
             self.turns.append(turn)
 
-    def at(self, at_s: float) -> Turn:
+    def at(self, at_s: float) -> StateChange:
         """Return the change that is in effect at ``at_s``."""
         index = bisect_right(self.turns, at_s, key=lambda turn: turn.at_s)
         return self.turns[index - 1] if index else NEVER
 
-    def after(self, at_s: float) -> Turn | None:
+    def after(self, at_s: float) -> StateChange | None:
         """Return the first change after ``at_s``, or None."""
         index = bisect_right(self.turns, at_s, key=lambda turn: turn.at_s)
         return self.turns[index] if index < len(self.turns) else None
@@ -74,15 +74,15 @@ class Span:
         return self.until_s - self.from_s
 
 
-def read(records: Iterable[Record]) -> dict[Line, Series]:
+def read(records: Iterable[Record]) -> dict[TableKey, Series]:
     """Return the time series of every table entry in a run's records."""
-    found: dict[Line, Series] = {}
+    found: dict[TableKey, Series] = {}
     for record in records:
         match record:
-            case TableLine(table="member", port=""):
+            case TableUpdate(table="member", port=""):
                 pass  # native Open vSwitch does not report groups without members
-            case TableLine():
-                line = Line(
+            case TableUpdate():
+                line = TableKey(
                     device=record.switch,
                     table=record.table,
                     protocol=record.protocol,
@@ -90,18 +90,20 @@ def read(records: Iterable[Record]) -> dict[Line, Series]:
                     port="" if record.table == "querier" else record.port,
                 )
                 series = found.setdefault(line, Series())
-                series.add(Turn(at_s=max(0.0, record.at_s), state=_state(record, series), cause=record.cause))
+                series.add(
+                    StateChange(at_s=max(0.0, record.at_s), state=_state(record, series), cause=record.cause)
+                )
             case Mode():
-                line = Line(device=record.switch, table="mode", protocol=record.protocol)
+                line = TableKey(device=record.switch, table="mode", protocol=record.protocol)
                 state = record.unregistered if record.snooping else "off"
-                turn = Turn(at_s=max(0.0, record.at_s), state=state, cause=record.cause)
+                turn = StateChange(at_s=max(0.0, record.at_s), state=state, cause=record.cause)
                 found.setdefault(line, Series()).add(turn)
             case _:
                 pass
     return found
 
 
-def _state(record: TableLine, series: Series) -> str | None:
+def _state(record: TableUpdate, series: Series) -> str | None:
     """Return an entry's state after a record: the filter of a member, or the address of a querier.
 
     Removing a querier other than the current one leaves the state unchanged.

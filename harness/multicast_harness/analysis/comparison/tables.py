@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from ipaddress import IPv6Address
 
 from multicast_harness.analysis.comparison.limits import Limits
-from multicast_harness.analysis.comparison.series import Line, Series, Span, unequal_spans
+from multicast_harness.analysis.comparison.series import Series, Span, TableKey, unequal_spans
 from multicast_harness.analysis.observations.causes import in_brackets
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.net.protocols.dialect import Dialect, solicited_node
@@ -32,14 +32,18 @@ _MODES = {
 class TableDifference:
     """A table entry that differs, with the time span and each run's state."""
 
-    line: Line
+    line: TableKey
     span: Span
     left: str
     right: str
 
 
 def table_differences(
-    plan: Plan, left: Mapping[Line, Series], right: Mapping[Line, Series], limits: Limits, until_s: float
+    plan: Plan,
+    left: Mapping[TableKey, Series],
+    right: Mapping[TableKey, Series],
+    limits: Limits,
+    until_s: float,
 ) -> tuple[TableDifference, ...]:
     """Return all entries that differ significantly, ordered by time and then by device in plan order."""
     devices = (*(switch.name for switch in plan.switches), *(host.name for host in plan.hosts))
@@ -83,21 +87,21 @@ def groups_of_bridges(plan: Plan) -> Iterator[str]:
             yield str(solicited_node(IPv6Address(int(own.address))))
 
 
-def _has(line: Line, series: Series, at_s: float, until_s: float) -> str:
+def _has(line: TableKey, series: Series, at_s: float, until_s: float) -> str:
     """Describe one run's state at ``at_s``, including when and why it began and ended."""
     now, then = series.at(at_s), series.after(at_s)
-    since = f" since {phrases.moment(now.at_s)}{in_brackets(now.cause)}" if now.at_s > 0 else ""
+    since = f" since {phrases.format_time(now.at_s)}{in_brackets(now.cause)}" if now.at_s > 0 else ""
     next_at = (
         ""
         if then is None or then.at_s >= until_s
-        else f"{phrases.moment(then.at_s)}{in_brackets(then.cause)}"
+        else f"{phrases.format_time(then.at_s)}{in_brackets(then.cause)}"
     )
     if now.state is None:
         return f"{_lacks(line)}{since}{f'; this changes at {next_at}' if next_at else ''}"
     return f"{_holds(line, now.state)}{since} until {next_at or 'the end of the run'}"
 
 
-def _holds(line: Line, state: str) -> str:
+def _holds(line: TableKey, state: str) -> str:
     mld = "MLD " if line.protocol == "mld" else ""
     match line.table:
         case "member":
@@ -111,7 +115,7 @@ def _holds(line: Line, state: str) -> str:
             return f"{_MODES.get(state, state)}{' (MLD)' if mld else ''}"
 
 
-def _lacks(line: Line) -> str:
+def _lacks(line: TableKey) -> str:
     mld = "MLD " if line.protocol == "mld" else ""
     match line.table:
         case "member":

@@ -23,7 +23,7 @@ from multicast_harness.scenario.profiles import DataPlane
 UNSOLICITED_V2_S = 10.0
 """The Unsolicited Report Interval if a host or querier uses an older version (RFC 2236 section 8.10)."""
 _TIMER_WHEEL_SLACK = 1 / 8
-"""Linux rounds a timer up by at most an eighth of its time (kernel/time/timer.c, docs/internals/kernel-quirks.md)."""
+"""Linux rounds a timer up by at most an eighth of its interval (kernel/time/timer.c)."""
 _NOTABLE_S = 1e-3
 SETTLES_IN_REAL_S = 0.03
 """The time a lab needs to settle, apart from host response times. Any excess is reported as lateness."""
@@ -37,7 +37,7 @@ A lab's Open vSwitch advances in steps of the same length.
 def tolerance_of(plan: Plan, left: History, right: History) -> Tolerance:
     """Return how long the two runs may differ, with the reasons."""
     parts = (
-        (longest_answer_s(plan), "hosts send and repeat their reports after random delays"),
+        (max_report_delay_s(plan), "hosts send and repeat their reports after random delays"),
         (
             longest_response_s(plan),
             "queries and reports may have been sent up to that long before the scenario started",
@@ -59,7 +59,7 @@ def tolerance_of(plan: Plan, left: History, right: History) -> Tolerance:
     return Tolerance(parts=tuple((round(seconds, 3), why) for seconds, why in parts if seconds >= _NOTABLE_S))
 
 
-def longest_answer_s(plan: Plan) -> float:
+def max_report_delay_s(plan: Plan) -> float:
     """Return the longest random delay before any host in the plan sends a report."""
     queriers = (*queriers_at_start(plan), *_later_queriers(plan))
     old = [querier.version < querier.dialect.records_version for querier in queriers]
@@ -74,7 +74,7 @@ def longest_answer_s(plan: Plan) -> float:
 
 def _later_queriers(plan: Plan) -> Iterator[QuerierConfig]:
     behaviours = (config for action in plan.actions for config in action.behaviour.values())
-    yield from (found for config in behaviours if (found := config.standing_querier()))
+    yield from (found for config in behaviours if (found := config.effective_querier()))
     yield from (querier.config for host in plan.hosts for querier in host.querier.values())
 
 

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 from multicast_harness.analysis.explanation.rules import in_brackets
 
 if TYPE_CHECKING:
-    from multicast_harness.analysis.explanation.network_state import Scene
+    from multicast_harness.analysis.explanation.network_state import NetworkState
 
 
 class _RootCause(str):
@@ -51,12 +51,12 @@ def consequence(text: str, rule: str = "", *, statement: str) -> str:
     return reason
 
 
-def root_causes(scene: Scene, reasons: Iterable[str]) -> str:
+def root_causes(scene: NetworkState, reasons: Iterable[str]) -> str:
     """Return the root causes in a chain as sentences. Return an empty string if it has none."""
     return sentences(scene, *(reason.statement for reason in reasons if isinstance(reason, _RootCause)))
 
 
-def cause_of_drop(scene: Scene, decision: str, reasons: Sequence[str]) -> str:
+def cause_of_drop(scene: NetworkState, decision: str, reasons: Sequence[str]) -> str:
     """State why a switch drops a datagram: the root causes, followed by their most direct consequence.
 
     If the chain has no root cause, state the switch's ``decision`` and admit that the cause is unknown.
@@ -70,19 +70,19 @@ def cause_of_drop(scene: Scene, decision: str, reasons: Sequence[str]) -> str:
     return f"{root_causes(scene, causes)} As a result, {effects[-1]}."
 
 
-def sentences(scene: Scene, *clauses: str) -> str:
+def sentences(scene: NetworkState, *clauses: str) -> str:
     """Join the non-empty clauses as sentences. A device name or address at the start is not capitalised."""
     return " ".join(_sentence(scene, clause) for clause in dict.fromkeys(clauses) if clause)
 
 
-def _sentence(scene: Scene, clause: str) -> str:
+def _sentence(scene: NetworkState, clause: str) -> str:
     word = clause.partition(" ")[0]
     if word.isalpha() and word not in scene.device_names:
         clause = clause[0].upper() + clause[1:]
     return clause if clause.endswith(".") else f"{clause}."
 
 
-def with_chassis_names(scene: Scene, text: str) -> str:
+def with_chassis_names(scene: NetworkState, text: str) -> str:
     """Replace per-VLAN switch names such as ``core.52`` with ``core``, and mention each VLAN once."""
     mentioned: set[int] = set()
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from multicast_harness.analysis.explanation._reasons import root_cause
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness.net.protocols.link_aggregation import datagram_headers
 from multicast_harness.net.wire.membership import Address
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from multicast_harness.analysis.explanation.network_state import Step
 
 
-def standing_by(link: PlanLink, steps: Iterable[Step]) -> bool:
+def is_standby(link: PlanLink, steps: Iterable[Step]) -> bool:
     """Return whether a bond's member link is on standby after these steps."""
     last = _last_change(link.a[0], steps)
     if last is None:
@@ -27,7 +27,7 @@ def standing_by(link: PlanLink, steps: Iterable[Step]) -> bool:
     return bool(carrying) and End(device=link.a[0], port=link.a[1]) not in carrying
 
 
-def carries_since(bond: str, interface: str, steps: Iterable[Step]) -> str:
+def describe_active_interface(bond: str, interface: str, steps: Iterable[Step]) -> str:
     """Describe the interface that a bond has used since its last failover.
 
     Empty if it has not failed over.
@@ -35,11 +35,11 @@ def carries_since(bond: str, interface: str, steps: Iterable[Step]) -> str:
     last = _last_change(bond, steps)
     if last is None:
         return ""
-    since = f"since {moment(last.at_s)} (line {last.action.line})"
+    since = f"since {format_time(last.at_s)} (line {last.action.line})"
     return f"the bond on {owner_of(bond)} has been using {interface} {since}"
 
 
-def changed_over(host: str, steps: Iterable[Step]) -> tuple[float, str] | None:
+def last_failover(host: str, steps: Iterable[Step]) -> tuple[float, str] | None:
     """Return the time of a host's last bond failover and its effect on reports, or None if there was none."""
     done = tuple(steps)
     last = _last_change(bond_name(host), done)
@@ -52,7 +52,7 @@ def changed_over(host: str, steps: Iterable[Step]) -> tuple[float, str] | None:
     silent = "" if reported else " without resending its membership reports (resend_igmp: 0)"
     return last.at_s, root_cause(
         f"the bond on {host} failed over at {last.when}{silent}",
-        statement=f"the bond on {host} failed over at {moment(last.at_s)}{silent}",
+        statement=f"the bond on {host} failed over at {format_time(last.at_s)}{silent}",
     )
 
 

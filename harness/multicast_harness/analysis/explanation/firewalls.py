@@ -11,9 +11,9 @@ from dataclasses import replace
 from ipaddress import IPv4Interface, IPv6Address, IPv6Interface, ip_address
 
 from multicast_harness.analysis.explanation._reasons import root_cause
-from multicast_harness.analysis.explanation.subject import Case
+from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.firewall.frames import datagram_of
+from multicast_harness.net.protocols.firewall.frames import udp_packet
 from multicast_harness.net.protocols.firewall.host import HostFirewall
 from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, OwnAddress, Packet
 from multicast_harness.net.protocols.firewall.rules import UnsupportedRuleError
@@ -27,7 +27,7 @@ _TO_HOSTS = {"igmp": "224.0.0.1", "mld": "ff02::1"}
 _TO_ROUTERS = {"igmp": "224.0.0.22", "mld": "ff02::16"}
 
 
-def drops_datagram(case: Case, name: str, direction: Direction) -> str | None:
+def drops_datagram(case: TracedDatagram, name: str, direction: Direction) -> str | None:
     """Return the firewall rule that drops the datagram at a host.
 
     Return an empty string if the datagram passes, or None if the rules cannot be evaluated.
@@ -35,11 +35,11 @@ def drops_datagram(case: Case, name: str, direction: Direction) -> str | None:
     stream, receiver = case.stream, case.scene.hosts[case.receiver]
     unicast = stream.cast is Cast.UNICAST
     target = receiver.unicast_for(stream.group) if unicast else stream.group
-    packet = datagram_of(ip_address(case.source), target, stream.port, stream.ttl, (case.packet,))
+    packet = udp_packet(ip_address(case.source), target, stream.port, stream.ttl, (case.packet,))
     return _dropping_rule(case, name, direction, packet)
 
 
-def drops_queries(case: Case, name: str, querier: str, group: str = "") -> str | None:
+def drops_queries(case: TracedDatagram, name: str, querier: str, group: str = "") -> str | None:
     """Return the firewall rule that drops a querier's queries before they reach the host's stack.
 
     This checks general queries, or group-specific queries if ``group`` is given. The special return values
@@ -51,7 +51,7 @@ def drops_queries(case: Case, name: str, querier: str, group: str = "") -> str |
     )
 
 
-def drops_reports(case: Case, name: str) -> str | None:
+def drops_reports(case: TracedDatagram, name: str) -> str | None:
     """Return the firewall rule that drops a host's outgoing reports, in the manner of ``drops_datagram``."""
     host = case.scene.hosts[name]
     source = host.address if case.protocol == "igmp" else host.link_local or IPv6Address(0)
@@ -62,7 +62,7 @@ def drops_reports(case: Case, name: str) -> str | None:
     return _dropping_rule(case, name, Direction.OUT, _message(case, str(source), target, kind))
 
 
-def _message(case: Case, source: str, target: str, kind: int) -> Packet:
+def _message(case: TracedDatagram, source: str, target: str, kind: int) -> Packet:
     four = case.protocol == "igmp"
     return Packet(
         protocol=IGMP if four else ICMPV6,
@@ -74,7 +74,7 @@ def _message(case: Case, source: str, target: str, kind: int) -> Packet:
     )
 
 
-def _dropping_rule(case: Case, name: str, direction: Direction, packet: Packet) -> str | None:
+def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:
     host = case.scene.hosts[name]
     try:
         firewall = HostFirewall.of(host.firewall, _addresses(case, host))
@@ -82,11 +82,11 @@ def _dropping_rule(case: Case, name: str, direction: Direction, packet: Packet) 
         return None
     if firewall is None:
         return ""
-    ruling = firewall.rule(direction, replace(packet, interface=host.interface))
+    ruling = firewall.evaluate(direction, replace(packet, interface=host.interface))
     return "" if ruling.passes else ruling.by
 
 
-def _addresses(case: Case, host: PlanHost) -> tuple[OwnAddress, ...]:
+def _addresses(case: TracedDatagram, host: PlanHost) -> tuple[OwnAddress, ...]:
     plan = case.scene.plan
     found: list[OwnAddress] = [IPv4Interface((host.address, plan.prefix_length))]
     if host.address6 is not None:
@@ -96,7 +96,7 @@ def _addresses(case: Case, host: PlanHost) -> tuple[OwnAddress, ...]:
     return tuple(found)
 
 
-def quoted(host: PlanHost) -> str:
+def describe_firewall(host: PlanHost) -> str:
     """Quote a host's firewall rules, preferring those that drop. Return an empty string if it has none."""
     if not host.firewall:
         return ""

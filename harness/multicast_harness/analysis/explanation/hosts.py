@@ -12,14 +12,14 @@ from ipaddress import ip_address
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import root_cause, root_causes, sentences
 from multicast_harness.analysis.explanation.firewalls import (
+    describe_firewall,
     drops_datagram,
     drops_queries,
     drops_reports,
-    quoted,
 )
 from multicast_harness.analysis.explanation.model import Hop, HopKind
-from multicast_harness.analysis.explanation.subject import Case
-from multicast_harness.analysis.observations.phrases import moment, names
+from multicast_harness.analysis.explanation.subject import TracedDatagram
+from multicast_harness.analysis.observations.phrases import format_time, names
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.firewall.packet import Direction
 from multicast_harness.net.protocols.host_config import HostConfig, IgnoredQuery
@@ -28,7 +28,7 @@ from multicast_harness.plan.types.model import Cast
 from multicast_harness.scenario.source.duration import text as seconds
 
 
-def sender_hop(case: Case, number: int) -> Hop:
+def sender_hop(case: TracedDatagram, number: int) -> Hop:
     """Return the sender's hop for datagram ``number``, which is the last one due, or -1 if none was due."""
     stream, sender = case.stream, case.sender
     hop = Hop(kind=HopKind.SENDER, device=sender, port="eth0", passes=True, why=_describe_sending(case))
@@ -36,32 +36,32 @@ def sender_hop(case: Case, number: int) -> Hop:
         why = f"is not a sender of stream {stream.name} (senders: {names(stream.senders)})"
         return _stopped_hop(case, hop, why)
     if number < 0:
-        return _stopped_hop(case, hop, f"does not start sending until {moment(stream.start_s)}")
+        return _stopped_hop(case, hop, f"does not start sending until {format_time(stream.start_s)}")
     flow = case.scene.history.flow(stream.number, sender)
     for first, end, error in flow.refused:
         if first <= number < end:
             rule = drops_datagram(case, sender, Direction.OUT)
-            firewall = quoted(case.scene.hosts[sender]) if rule is None else ""
+            firewall = describe_firewall(case.scene.hosts[sender]) if rule is None else ""
             if rule:
                 firewall = root_cause(f"the firewall on {sender} drops the outgoing datagram (rule: {rule})")
             why = f"could not send the datagram because the kernel returned an error: {error}"
             return _stopped_hop(case, hop, why, firewall)
     if not any(first <= number < end for first, end in flow.sent):
         return _stopped_hop(case, hop, "did not send this datagram, according to the run's records")
-    if stream.stays_home:
+    if stream.is_host_local:
         return _stopped_hop(
             case, hop, "sends with TTL 0, so the IPv4 multicast datagram never leaves the host"
         )
     return hop
 
 
-def _stopped_hop(case: Case, hop: Hop, why: str, because: str = "") -> Hop:
+def _stopped_hop(case: TracedDatagram, hop: Hop, why: str, because: str = "") -> Hop:
     reasons = (because,) if because else ()
     cause = sentences(case.scene, f"{hop.device} {why}", root_causes(case.scene, reasons))
     return replace(hop, passes=False, why=why, because=tuple(map(str, reasons)), cause=cause)
 
 
-def _describe_sending(case: Case) -> str:
+def _describe_sending(case: TracedDatagram) -> str:
     stream = case.stream
     whole = stream.size + (28 if stream.group.version == 4 else 48)
     mtu = case.scene.hosts[case.sender].mtu
@@ -70,7 +70,7 @@ def _describe_sending(case: Case) -> str:
     return f"sends a packet of {whole} bytes to {target}{parts}"
 
 
-def receiver_hop(case: Case, *, unwanted: str, reached: bool, delivered: bool | None) -> Hop:
+def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivered: bool | None) -> Hop:
     """Return the receiver's hop. ``unwanted`` is the reason, if any, why it does not want the datagram.
 
     If every earlier hop passes and the datagram was not delivered, the remaining suspect is the receiver's
@@ -81,14 +81,14 @@ def receiver_hop(case: Case, *, unwanted: str, reached: bool, delivered: bool | 
     if unwanted:
         flooded = f"{unwanted}, but the datagram still reaches its interface"
         return _stopped_hop(case, hop, flooded if delivered else unwanted)
-    if elsewhere := answers_elsewhere(case, case.source):
+    if elsewhere := explain_reverse_path_drop(case, case.source):
         return _stopped_hop(case, hop, f"drops the datagram because {elsewhere}")
     rule = drops_datagram(case, host.name, Direction.IN)
     if rule:
         return _stopped_hop(case, hop, f"drops the datagram in its firewall (rule: {rule})")
     if rule is None and reached and delivered is False:
         why = "did not receive the datagram, although every earlier hop forwards it"
-        return _stopped_hop(case, hop, why, quoted(host))
+        return _stopped_hop(case, hop, why, describe_firewall(host))
     intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
     since_s = max((start for start, end in intervals if start <= case.at_s < end), default=0.0)
     member = f"has been a member of {case.group} {case.since(since_s)}"
@@ -96,7 +96,7 @@ def receiver_hop(case: Case, *, unwanted: str, reached: bool, delivered: bool | 
     return Hop(kind=hop.kind, device=hop.device, port=hop.port, passes=True, why=why)
 
 
-def answers_elsewhere(case: Case, source: str) -> str:
+def explain_reverse_path_drop(case: TracedDatagram, source: str) -> str:
     """Explain why the receiver's reverse path filter drops packets from ``source``. Empty if it does not."""
     host = case.scene.hosts[case.receiver]
     address = ip_address(source)
@@ -109,11 +109,11 @@ def answers_elsewhere(case: Case, source: str) -> str:
 # --- membership reports from the receiver -------------------------------------------------------------------
 
 
-def _host_config(case: Case) -> HostConfig | None:
+def _host_config(case: TracedDatagram) -> HostConfig | None:
     return case.scene.hosts[case.receiver].emulated.get(Dialect(case.protocol))
 
 
-def reports_nothing(case: Case) -> str:
+def explain_no_reports(case: TracedDatagram) -> str:
     """Explain why no reports leave the receiver. Return an empty string if they do or if this is unknown."""
     stack = _host_config(case)
     if stack is not None:
@@ -124,12 +124,12 @@ def reports_nothing(case: Case) -> str:
     return root_cause(dropped) if rule else ""
 
 
-def fails(case: Case, switch: str) -> str:
+def explain_failed_header_check(case: TracedDatagram, switch: str) -> str:
     """Describe the switch's header check that the receiver's reports fail. Empty if they pass."""
     stack, config = _host_config(case), case.behaviour(switch)
     if stack is None or config is None or not config.snooping:
         return ""
-    if not config.reads(router_alert=stack.router_alert):
+    if not config.recognises(router_alert=stack.router_alert):
         return root_cause(
             f"{switch} treats the membership reports from {case.receiver} as ordinary data "
             "because they lack the Router Alert option",
@@ -160,7 +160,7 @@ def _header_defect(check: HeaderCheck, stack: HostConfig) -> str:
             return "" if wrong is None else f"they are sent to {wrong} instead of the group address"
 
 
-def unanswered(case: Case, querier: str, group: str = "") -> Iterator[str]:
+def explain_unanswered_queries(case: TracedDatagram, querier: str, group: str = "") -> Iterator[str]:
     """Yield the reason why the receiver does not respond to a querier, or nothing if it should respond.
 
     If ``group`` is given, the queries are group-specific and addressed to that group (RFC 2236 section 9, RFC
@@ -168,10 +168,10 @@ def unanswered(case: Case, querier: str, group: str = "") -> Iterator[str]:
     """
     stack, receiver = _host_config(case), case.receiver
     named = case.named(querier)
-    if why := reports_nothing(case):
+    if why := explain_no_reports(case):
         yield why
     elif stack is None:
-        if querier and (elsewhere := answers_elsewhere(case, querier)):
+        if querier and (elsewhere := explain_reverse_path_drop(case, querier)):
             yield root_cause(f"{receiver} drops the queries from {named} because {elsewhere}")
             return
         rule = drops_queries(case, receiver, querier, group) if querier else ""
@@ -179,7 +179,7 @@ def unanswered(case: Case, querier: str, group: str = "") -> Iterator[str]:
         if rule is None:
             no_answer = f"{receiver} does not answer the {queries} from {named}"
             yield root_cause(
-                f"{no_answer}; {quoted(case.scene.hosts[receiver])}",
+                f"{no_answer}; {describe_firewall(case.scene.hosts[receiver])}",
                 statement=f"{no_answer}, possibly because of firewall rules that could not be evaluated",
             )
         elif rule:
@@ -194,7 +194,7 @@ def unanswered(case: Case, querier: str, group: str = "") -> Iterator[str]:
         yield root_cause(f"{delay}, so they arrive too late" if group else delay)
 
 
-def _answer_delay(case: Case) -> str:
+def _answer_delay(case: TracedDatagram) -> str:
     """Describe the receiver's extra delay in answering queries. Return an empty string if it has none."""
     stack = _host_config(case)
     if stack is None or not stack.extra_delay_s:
@@ -202,7 +202,7 @@ def _answer_delay(case: Case) -> str:
     return f"{case.receiver} delays its answers to queries by {seconds(stack.extra_delay_s)}"
 
 
-def _why_ignored(case: Case, stack: HostConfig | None, querier: str) -> str:
+def _why_ignored(case: TracedDatagram, stack: HostConfig | None, querier: str) -> str:
     """Explain why the receiver ignores a querier. ``stack`` is None if the host uses the kernel's stack."""
     device = case.scene.device_with(querier)
     config = case.scene.querier_of(device, case.at_s, case.protocol) if device else None

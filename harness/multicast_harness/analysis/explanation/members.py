@@ -11,25 +11,33 @@ from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import consequence, root_cause
-from multicast_harness.analysis.explanation.bonds import changed_over
-from multicast_harness.analysis.explanation.hosts import _answer_delay, reports_nothing, unanswered
+from multicast_harness.analysis.explanation.bonds import last_failover
+from multicast_harness.analysis.explanation.hosts import (
+    _answer_delay,
+    explain_no_reports,
+    explain_unanswered_queries,
+)
 from multicast_harness.analysis.explanation.network_state import Step
 from multicast_harness.analysis.explanation.queriers import (
+    explain_missing_sources,
+    explain_never_queried,
+    explain_no_query_since,
     forgery_of,
     ignores_any_source,
     lost_queries,
-    no_query_ever,
-    no_query_since,
     response_time_s,
-    without_sources,
 )
-from multicast_harness.analysis.explanation.receiver_groups import not_reported
-from multicast_harness.analysis.explanation.reports import kept_back, lost_reports, report_path
-from multicast_harness.analysis.explanation.subject import Case
-from multicast_harness.analysis.explanation.versions import unread_reports
+from multicast_harness.analysis.explanation.receiver_groups import explain_not_reported
+from multicast_harness.analysis.explanation.reports import (
+    explain_report_suppression,
+    lost_reports,
+    report_path,
+)
+from multicast_harness.analysis.explanation.subject import TracedDatagram
+from multicast_harness.analysis.explanation.versions import explain_unsupported_reports
 from multicast_harness.analysis.observations.causes import in_brackets
-from multicast_harness.analysis.observations.model import TableLine
-from multicast_harness.analysis.observations.phrases import count, moment
+from multicast_harness.analysis.observations.model import TableUpdate
+from multicast_harness.analysis.observations.phrases import count, format_time
 from multicast_harness.net.protocols.causes import UNEXPLAINED, CauseKind
 from multicast_harness.net.protocols.dialect import source_specific
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
@@ -43,9 +51,9 @@ _MAX_LEAVE_LATENCY_S = 20.0
 _RESTORING_ACTIONS = frozenset({ActionKind.LINK_UP, ActionKind.RESTORE, ActionKind.REPAIR})
 
 
-def no_member(case: Case, switch: str, port: str) -> Iterator[str]:
+def explain_missing_member(case: TracedDatagram, switch: str, port: str) -> Iterator[str]:
     """Explain why a port is not a member port for the case's group."""
-    if why := not_reported(case):
+    if why := explain_not_reported(case):
         yield root_cause(why)
         return
     line = case.last_member_line(switch, port)
@@ -58,7 +66,7 @@ def no_member(case: Case, switch: str, port: str) -> Iterator[str]:
 # --- removed entries ----------------------------------------------------------------------------------------
 
 
-def _explain_removal(case: Case, switch: str, line: TableLine) -> Iterator[str]:
+def _explain_removal(case: TracedDatagram, switch: str, line: TableUpdate) -> Iterator[str]:
     """Explain why an entry was removed and why it has not been restored."""
     config, kind = case.behaviour(switch), line.cause.kind
     place = case.towards(switch, line.port)
@@ -68,7 +76,7 @@ def _explain_removal(case: Case, switch: str, line: TableLine) -> Iterator[str]:
         yield from _left_without_answer(case, switch, line)
     elif (step := _step_at(case, switch, line)) is not None:
         yield root_cause(
-            f"{switch} removed port {place} from {case.group} at {moment(line.at_s)}, after {step}"
+            f"{switch} removed port {place} from {case.group} at {format_time(line.at_s)}, after {step}"
         )
         yield from _not_reported_since(case, switch, line.at_s)
     elif config is not None and kind in _AGED | UNEXPLAINED:
@@ -77,19 +85,20 @@ def _explain_removal(case: Case, switch: str, line: TableLine) -> Iterator[str]:
         after = f", {seconds(interval_s)} after the last report {origin}" if interval_s else ""
         timeout = f" after {seconds(interval_s)}" if interval_s else ""
         yield consequence(
-            f"the membership of port {place} on {switch} expired at {moment(line.at_s)}{after}",
+            f"the membership of port {place} on {switch} expired at {format_time(line.at_s)}{after}",
             rules.AGEING[case.protocol],
             statement=f"the group membership of {case.receiver} expired on {switch}{timeout}",
         )
         yield from _not_renewed(case, switch, line, interval_s)
     else:
         yield root_cause(
-            f"{switch} removed port {place} from {case.group} at {moment(line.at_s)}{in_brackets(line.cause)}"
+            f"{switch} removed port {place} from {case.group} at "
+            f"{format_time(line.at_s)}{in_brackets(line.cause)}"
         )
         yield from _not_reported_since(case, switch, line.at_s)
 
 
-def _step_at(case: Case, switch: str, line: TableLine) -> Step | None:
+def _step_at(case: TracedDatagram, switch: str, line: TableUpdate) -> Step | None:
     """Return the timeline step that could have removed an entry from a native switch's table, or None."""
     if line.cause.kind not in UNEXPLAINED:
         return None
@@ -100,7 +109,7 @@ def _step_at(case: Case, switch: str, line: TableLine) -> Step | None:
     return max(steps, key=lambda step: step.at_s, default=None)
 
 
-def _may_have_left(case: Case, switch: str, line: TableLine) -> bool:
+def _may_have_left(case: TracedDatagram, switch: str, line: TableUpdate) -> bool:
     """Return whether a native switch received a leave recently enough for it to have removed the entry."""
     config = case.behaviour(switch)
     leaves = case.messages_at(switch, line.port, "leave")
@@ -110,14 +119,14 @@ def _may_have_left(case: Case, switch: str, line: TableLine) -> bool:
     return leaves[-1].at_s <= line.at_s <= leaves[-1].at_s + takes_s
 
 
-def _explain_fast_leave(case: Case, switch: str, line: TableLine) -> Iterator[str]:
+def _explain_fast_leave(case: TracedDatagram, switch: str, line: TableUpdate) -> Iterator[str]:
     config = case.behaviour(switch)
     rule = "" if config is None else rules.setting(case.scene.switches[switch], config, "fast_leave")
     left = line.cause.address
     leaver, place = case.named(left), case.towards(switch, line.port)
     yield root_cause(
         f"{switch} uses fast leave, so a leave from {leaver} removed port {place} from the group at "
-        f"{moment(line.at_s)} without a query for other members",
+        f"{format_time(line.at_s)} without a query for other members",
         rule,
         includes_effect=True,
     )
@@ -128,12 +137,15 @@ def _explain_fast_leave(case: Case, switch: str, line: TableLine) -> Iterator[st
         )
 
 
-def _left_without_answer(case: Case, switch: str, line: TableLine) -> Iterator[str]:
+def _left_without_answer(case: TracedDatagram, switch: str, line: TableUpdate) -> Iterator[str]:
     leaver, left_s = _leaver(case, switch, line)
-    leave = f"{leaver} left the group at {moment(left_s)}" if leaver else "a host left the group"
+    leave = f"{leaver} left the group at {format_time(left_s)}" if leaver else "a host left the group"
     place = case.towards(switch, line.port)
     yield consequence(
-        f"{switch} removed port {place} at {moment(line.at_s)} because no member responded after {leave}",
+        (
+            f"{switch} removed port {place} at {format_time(line.at_s)} "
+            f"because no member responded after {leave}"
+        ),
         rules.LEAVES[case.protocol],
         statement=f"{switch} stopped forwarding the group to port {place} after {leave}",
     )
@@ -148,10 +160,10 @@ def _left_without_answer(case: Case, switch: str, line: TableLine) -> Iterator[s
             return
     ends = (end for _, end in case.scene.history.members.intervals(case.stream.number, case.receiver))
     if not any(line.at_s - _MAX_LEAVE_LATENCY_S <= end <= line.at_s for end in ends):
-        yield from unanswered(case, case.tables(switch).querier, case.group)
+        yield from explain_unanswered_queries(case, case.tables(switch).querier, case.group)
 
 
-def _leaver(case: Case, switch: str, line: TableLine) -> tuple[str, float]:
+def _leaver(case: TracedDatagram, switch: str, line: TableUpdate) -> tuple[str, float]:
     """Return the host that left shortly before an entry was removed, and the time of its leave.
 
     Hosts that use group records send no leave message, so they are found in the membership log.
@@ -173,13 +185,13 @@ def _leaver(case: Case, switch: str, line: TableLine) -> tuple[str, float]:
 # --- queries that should have triggered a report ------------------------------------------------------------
 
 
-def _not_reported_since(case: Case, switch: str, since_s: float) -> Iterator[str]:
+def _not_reported_since(case: TracedDatagram, switch: str, since_s: float) -> Iterator[str]:
     """Explain why the receiver has not reported since its entry was lost or its path was restored."""
     for cable in report_path(case, switch):
         if why := case.scene.down(cable, case.at_s):
             yield root_cause(f"the link {cable} has been {why}")
             return
-    changed = changed_over(case.receiver, case.scene.until(case.at_s))
+    changed = last_failover(case.receiver, case.scene.until(case.at_s))
     if changed is not None and changed[0] > since_s:
         yield from _if_explained(changed[1], _awaits_query(case, switch, changed[0]))
     else:
@@ -193,7 +205,7 @@ def _if_explained(event: str, reasons: Iterator[str]) -> Iterator[str]:
     yield from known
 
 
-def _awaits_query(case: Case, switch: str, since_s: float) -> Iterator[str]:
+def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator[str]:
     """Explain why no query has made the receiver report since ``since_s``."""
     queries = [query for query in case.queries(switch) if query.at_s >= since_s]
     if not queries:
@@ -202,36 +214,36 @@ def _awaits_query(case: Case, switch: str, since_s: float) -> Iterator[str]:
         return
     last = queries[-1]
     response_s = response_time_s(case, last.source)
-    if reasons := tuple(unanswered(case, last.source)):
+    if reasons := tuple(explain_unanswered_queries(case, last.source)):
         yield from reasons
     elif case.at_s - last.at_s <= response_s + 1:
         yield root_cause(
-            f"{case.receiver} was queried at {moment(last.at_s)} and may take up to "
+            f"{case.receiver} was queried at {format_time(last.at_s)} and may take up to "
             f"{seconds(response_s)} to answer"
         )
 
 
-def _last_query(case: Case, switch: str) -> str:
+def _last_query(case: TracedDatagram, switch: str) -> str:
     queries = case.queries(switch)
     if not queries:
         return f"{switch} has never received a query"
     last = queries[-1]
     querier = f"{switch} itself" if last.sent else case.named(last.source)
-    when = "the start of the run" if last.at_s <= 0 else moment(last.at_s)
+    when = "the start of the run" if last.at_s <= 0 else format_time(last.at_s)
     return f"the last query was sent by {querier} at {when}"
 
 
-def _no_query(case: Case, switch: str) -> Iterator[str]:
+def _no_query(case: TracedDatagram, switch: str) -> Iterator[str]:
     queries = case.queries(switch)
     if queries:
-        yield from no_query_since(case, switch, queries[-1])
+        yield from explain_no_query_since(case, switch, queries[-1])
     else:
-        yield from no_query_ever(case, switch)
+        yield from explain_never_queried(case, switch)
 
 
-def _not_renewed(case: Case, switch: str, line: TableLine, interval_s: float) -> Iterator[str]:
+def _not_renewed(case: TracedDatagram, switch: str, line: TableUpdate, interval_s: float) -> Iterator[str]:
     """Explain why no report renewed an entry in the interval before it aged out."""
-    if unread := tuple(unread_reports(case, switch, line.port)):
+    if unread := tuple(explain_unsupported_reports(case, switch, line.port)):
         yield from unread
         return
     renewed_s = line.at_s - interval_s
@@ -244,7 +256,7 @@ def _not_renewed(case: Case, switch: str, line: TableLine, interval_s: float) ->
         return
     if not genuine:
         yield "no report refreshed the membership, and every query since the last report was forged"
-        yield from no_query_since(case, switch, queries[-1])
+        yield from explain_no_query_since(case, switch, queries[-1])
         return
     first = genuine[0]
     response_s = response_time_s(case, first.source)
@@ -259,7 +271,7 @@ def _not_renewed(case: Case, switch: str, line: TableLine, interval_s: float) ->
     yield from _query_without_report(case, switch, first.source, interval_s)
 
 
-def _query_interval_too_long(case: Case, switch: str, lives_s: float) -> tuple[str, ...]:
+def _query_interval_too_long(case: TracedDatagram, switch: str, lives_s: float) -> tuple[str, ...]:
     """Return a reason if the query interval is at least as long as the lifetime of an entry."""
     queries, config = case.queries(switch), case.behaviour(switch)
     device = (switch if queries[-1].sent else case.scene.device_with(queries[-1].source)) if queries else ""
@@ -276,7 +288,7 @@ def _query_interval_too_long(case: Case, switch: str, lives_s: float) -> tuple[s
     return (reason,)
 
 
-def _query_without_report(case: Case, switch: str, querier: str, lives_s: float) -> Iterator[str]:
+def _query_without_report(case: TracedDatagram, switch: str, querier: str, lives_s: float) -> Iterator[str]:
     """Explain why a querier's queries produced no report, using the first reason that applies.
 
     The queries may have been lost on the way to the receiver, the receiver may not have responded, or its
@@ -287,8 +299,8 @@ def _query_without_report(case: Case, switch: str, querier: str, lives_s: float)
         _queries_not_flooded(case, switch, querier),
         lost_queries(case, switch, case.receiver),
         _unanswered_or_suppressed(case, switch, querier),
-        without_sources(case, switch),
-        kept_back(case, switch),
+        explain_missing_sources(case, switch),
+        explain_report_suppression(case, switch),
         _no_report(case, switch),
         _query_interval_too_long(case, switch, lives_s),
     ):
@@ -297,19 +309,19 @@ def _query_without_report(case: Case, switch: str, querier: str, lives_s: float)
             return
 
 
-def _unanswered_or_suppressed(case: Case, switch: str, querier: str) -> Iterator[str]:
+def _unanswered_or_suppressed(case: TracedDatagram, switch: str, querier: str) -> Iterator[str]:
     """Explain why the receiver does not answer general queries.
 
     A delayed answer still refreshes the entry, so a delay is a cause only together with report suppression.
     """
-    for reason in unanswered(case, querier):
+    for reason in explain_unanswered_queries(case, querier):
         if reason == _answer_delay(case):
-            yield from _if_explained(reason, kept_back(case, switch))
+            yield from _if_explained(reason, explain_report_suppression(case, switch))
         else:
             yield reason
 
 
-def _queries_not_flooded(case: Case, switch: str, querier: str) -> Iterator[str]:
+def _queries_not_flooded(case: TracedDatagram, switch: str, querier: str) -> Iterator[str]:
     """Yield a reason if the port misses other devices' queries because it is excluded from all flooding."""
     config, path = case.behaviour(switch), report_path(case, switch)
     if (
@@ -330,9 +342,9 @@ def _queries_not_flooded(case: Case, switch: str, querier: str) -> Iterator[str]
 # --- missing reports ----------------------------------------------------------------------------------------
 
 
-def _never_learned(case: Case, switch: str, port: str) -> Iterator[str]:
+def _never_learned(case: TracedDatagram, switch: str, port: str) -> Iterator[str]:
     config = case.behaviour(switch)
-    if unread := tuple(unread_reports(case, switch, port)):
+    if unread := tuple(explain_unsupported_reports(case, switch, port)):
         yield from unread
         return
     reports = case.messages_at(switch, port, "report")
@@ -347,7 +359,7 @@ def _never_learned(case: Case, switch: str, port: str) -> Iterator[str]:
     yield from _no_report(case, switch)
 
 
-def _why_rejected(case: Case, switch: str, port: str, config: SnoopingConfig) -> str:
+def _why_rejected(case: TracedDatagram, switch: str, port: str, config: SnoopingConfig) -> str:
     """Explain why a switch received a report but added no entry. Return an empty string if unknown."""
     planned = case.scene.switches[switch]
     if (
@@ -381,22 +393,22 @@ def _why_rejected(case: Case, switch: str, port: str, config: SnoopingConfig) ->
     return ""
 
 
-def _no_report(case: Case, switch: str) -> Iterator[str]:
+def _no_report(case: TracedDatagram, switch: str) -> Iterator[str]:
     """Explain why the receiver's reports do not reach a switch."""
-    if why := reports_nothing(case):
+    if why := explain_no_reports(case):
         yield why
         return
     for lost in lost_reports(case, switch):
         reasons = lost.reasons
         if lost.unlisted is not None:
-            reasons = tuple(no_member(case, lost.unlisted.device, lost.unlisted.port))
+            reasons = tuple(explain_missing_member(case, lost.unlisted.device, lost.unlisted.port))
         if reasons:
             yield from reasons
             return
     yield from _no_report_yet(case, switch)
 
 
-def _no_report_yet(case: Case, switch: str) -> Iterator[str]:
+def _no_report_yet(case: TracedDatagram, switch: str) -> Iterator[str]:
     """Explain when the path opened for reports, and why the receiver has not reported since then."""
     opened: list[tuple[float, str]] = []
     for index, cable in enumerate(report_path(case, switch)):
@@ -404,13 +416,13 @@ def _no_report_yet(case: Case, switch: str) -> Iterator[str]:
             ends = {*step.action.ends, *(impaired_end.end for impaired_end in step.action.impaired)}
             if step.action.kind in _RESTORING_ACTIONS and ends & {cable.near, cable.far}:
                 late = f"the path from {case.receiver} to {switch} was not available until"
-                reason = root_cause(f"{late} {step.when}", statement=f"{late} {moment(step.at_s)}")
+                reason = root_cause(f"{late} {step.when}", statement=f"{late} {format_time(step.at_s)}")
                 opened.append((step.at_s, reason))
         if index:
             near = cable.near
             line = case.last_router_line(near.device, near.port)
             if line is not None and line.present and line.at_s > 0:
-                at = moment(line.at_s)
+                at = format_time(line.at_s)
                 late = f"port {near.port} on {near.device} did not become a router port until {at}"
                 opened.append((line.at_s, root_cause(f"{late}{in_brackets(line.cause)}", statement=late)))
     joined = case.last_step(case.receiver, ActionKind.JOIN, ActionKind.RESTART_NODE)

@@ -10,15 +10,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness.analysis.explanation.bonds import standing_by
+from multicast_harness.analysis.explanation.bonds import is_standby
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.plan.resolve.device_names import owner_of
-from multicast_harness.plan.resolve.reachability import reached
-from multicast_harness.plan.steps.tree_actions import BY_TREE
+from multicast_harness.plan.resolve.reachability import breadth_first_search
+from multicast_harness.plan.steps.tree_actions import SPANNING_TREE_PREFIX
 from multicast_harness.plan.topology.next_hops import NextHops, Routes
 from multicast_harness.plan.types.impairment import FrameKind, Impairment, kinds_of
 from multicast_harness.plan.types.model import (
@@ -46,16 +46,16 @@ class Step:
 
     def __str__(self) -> str:
         """Format the step: ``"r1: querier off" at 60.0 s (line 14)``."""
-        return f'"{self.action.text}" at {moment(self.at_s)} (line {self.action.line})'
+        return f'"{self.action.text}" at {format_time(self.at_s)} (line {self.action.line})'
 
     @property
     def when(self) -> str:
         """The time of the step, followed by its source: ``60.0 s ("r1: querier off", line 14)``."""
-        return f'{moment(self.at_s)} ("{self.action.text}", line {self.action.line})'
+        return f'{format_time(self.at_s)} ("{self.action.text}", line {self.action.line})'
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Cable:
+class DirectedLink:
     """A link traversed from ``near`` to ``far``. The impairments of the ``near`` end apply."""
 
     near: End
@@ -63,7 +63,7 @@ class Cable:
 
     def __str__(self) -> str:
         """Format the link: ``sw1:p9 - sw2:p9``. A host has one interface, so only its name is shown."""
-        return " - ".join(end_words(end) for end in (self.near, self.far))
+        return " - ".join(format_end(end) for end in (self.near, self.far))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -78,7 +78,7 @@ class Frames:
     headers: bytes = b""
     """The headers that a bond hashes. If empty, impairments of individual member links are ignored."""
 
-    def meant_by(self, impairment: Impairment) -> bool:
+    def is_affected_by(self, impairment: Impairment) -> bool:
         """Return whether an impairment applies to these frames."""
         if impairment.cable is not None and not (self.headers and impairment.cable.takes(self.headers)):
             return False
@@ -90,22 +90,22 @@ class Frames:
         return impairment.kind in kinds_of(to, self.hops)
 
 
-def end_words(end: End) -> str:
+def format_end(end: End) -> str:
     """Format one end of a link: ``n1``, ``sw1:p3``."""
     return end.device if end.port == "eth0" else f"{end.device}:{end.port}"
 
 
-def cables_of(plan: Plan) -> dict[str, tuple[Cable, ...]]:
+def links_by_switch(plan: Plan) -> dict[str, tuple[DirectedLink, ...]]:
     """Return each switch's links to other switches, in file order."""
-    found: dict[str, list[Cable]] = {switch.name: [] for switch in plan.switches}
+    found: dict[str, list[DirectedLink]] = {switch.name: [] for switch in plan.switches}
     for link in plan.links:
         near, far = (End(device=name, port=port) for name, port in (link.a, link.b))
-        found[near.device].append(Cable(near=near, far=far))
-        found[far.device].append(Cable(near=far, far=near))
+        found[near.device].append(DirectedLink(near=near, far=far))
+        found[far.device].append(DirectedLink(near=far, far=near))
     return {name: tuple(cables) for name, cables in found.items()}
 
 
-class Scene:
+class NetworkState:
     """The state of the plan's network at any time during a run."""
 
     def __init__(self, history: History) -> None:
@@ -136,9 +136,9 @@ class Scene:
         return frozenset((*self.hosts, *self.switches, *nodes, *chassis))
 
     @cached_property
-    def exits(self) -> dict[str, tuple[Cable, ...]]:
+    def exits(self) -> dict[str, tuple[DirectedLink, ...]]:
         """Each switch's links to other switches, in file order."""
-        return cables_of(self.plan)
+        return links_by_switch(self.plan)
 
     @cached_property
     def routes(self) -> Routes:
@@ -158,11 +158,11 @@ class Scene:
         far = self._far.get(End(device=device, port=port))
         return "" if far is None else owner_of(far.device)
 
-    def cable_of(self, device: str, port: str) -> Cable | None:
+    def link_at(self, device: str, port: str) -> DirectedLink | None:
         """Return a port's link in the egress direction, or None if the port is unconnected."""
         near = End(device=device, port=port)
         far = self._far.get(near)
-        return None if far is None else Cable(near=near, far=far)
+        return None if far is None else DirectedLink(near=near, far=far)
 
     def is_host(self, name: str) -> bool:
         """Return whether the device is a node or a router."""
@@ -181,7 +181,9 @@ class Scene:
 
     def domain(self, switch: str) -> frozenset[str]:
         """Return a switch and all switches reachable from it, ignoring link state."""
-        return frozenset(reached(switch, lambda name: (cable.far.device for cable in self.exits[name])))
+        return frozenset(
+            breadth_first_search(switch, lambda name: (cable.far.device for cable in self.exits[name]))
+        )
 
     def device_with(self, address: str) -> str:
         """Return the device that owns an address, or an empty string if there is none."""
@@ -208,7 +210,7 @@ class Scene:
         """Yield the steps carried out up to and including ``at_s``."""
         return (step for step in self.steps if step.at_s <= at_s)
 
-    def down(self, cable: Cable, at_s: float) -> str:
+    def down(self, cable: DirectedLink, at_s: float) -> str:
         """Describe why a link is down or blocked at ``at_s``. Return an empty string if it is up."""
         why = self._down_at_start(cable)
         ends = {cable.near, cable.far}
@@ -216,16 +218,16 @@ class Scene:
             if step.action.kind in _LINKS and ends & set(step.action.ends):
                 why = ""
                 if step.action.kind is ActionKind.LINK_DOWN:
-                    tree = step.action.text.startswith(BY_TREE)
+                    tree = step.action.text.startswith(SPANNING_TREE_PREFIX)
                     why = f"{'blocked' if tree else 'down'} since {step.when}"
         return why
 
-    def stands_by(self, cable: Cable, at_s: float) -> bool:
+    def is_standby_link(self, cable: DirectedLink, at_s: float) -> bool:
         """Return whether the link is a standby member of a bond at ``at_s``, regardless of its link state."""
         link = self._link_of.get(cable.near)
-        return link is not None and self.switches[link.a[0]].is_bond and standing_by(link, self.until(at_s))
+        return link is not None and self.switches[link.a[0]].is_bond and is_standby(link, self.until(at_s))
 
-    def _down_at_start(self, cable: Cable) -> str:
+    def _down_at_start(self, cable: DirectedLink) -> str:
         link = self._link_of.get(cable.near)
         if link is not None:
             if link.blocked and not link.up:

@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Mapping
 
-from multicast_harness.analysis.explanation.network_state import Cable, Scene, cables_of
+from multicast_harness.analysis.explanation.network_state import DirectedLink, NetworkState, links_by_switch
 from multicast_harness.plan.types.model import End, Plan
 
 
-def path_between(scene: Scene, start: str, goal: str, at_s: float) -> tuple[Cable, ...]:
+def path_between(scene: NetworkState, start: str, goal: str, at_s: float) -> tuple[DirectedLink, ...]:
     """Return the links from ``start`` to ``goal`` in order. Empty if they are unconnected or the same switch.
 
     If there are several paths, return the first one with the fewest links that are down or blocked.
@@ -27,15 +27,15 @@ def path_between(scene: Scene, start: str, goal: str, at_s: float) -> tuple[Cabl
     return () if between is None else (*first, *between, *last)
 
 
-def _out_of(scene: Scene, host: str) -> Cable:
-    return Cable(near=End(device=host, port="eth0"), far=scene.edge(host))
+def _out_of(scene: NetworkState, host: str) -> DirectedLink:
+    return DirectedLink(near=End(device=host, port="eth0"), far=scene.edge(host))
 
 
-def _reversed(cable: Cable) -> Cable:
-    return Cable(near=cable.far, far=cable.near)
+def _reversed(cable: DirectedLink) -> DirectedLink:
+    return DirectedLink(near=cable.far, far=cable.near)
 
 
-def backwards(cables: tuple[Cable, ...]) -> tuple[Cable, ...]:
+def reverse_path(cables: tuple[DirectedLink, ...]) -> tuple[DirectedLink, ...]:
     """Return the path in the reverse direction."""
     return tuple(_reversed(cable) for cable in reversed(cables))
 
@@ -46,31 +46,34 @@ def exits(plan: Plan, sender: str, receiver: str) -> tuple[tuple[str, str], ...]
     The pairs are in path order. The result is empty if the hosts are not connected.
     """
     start, end = plan.host(sender), plan.host(receiver)
-    found = _shortest(cables_of(plan), start.switch, end.switch, lambda _: False)
+    found = _shortest(links_by_switch(plan), start.switch, end.switch, lambda _: False)
     if found is None:
         return ()
     return (*((cable.near.device, cable.near.port) for cable in found), (end.switch, end.port))
 
 
-def _between(scene: Scene, start: str, goal: str, at_s: float) -> tuple[Cable, ...] | None:
+def _between(scene: NetworkState, start: str, goal: str, at_s: float) -> tuple[DirectedLink, ...] | None:
     """Return the path between two switches with the fewest broken links, or None if there is no path.
 
     Standby members of a bond are never used, regardless of other failures.
     """
     exits_of = {
-        name: tuple(cable for cable in cables if not scene.stands_by(cable, at_s))
+        name: tuple(cable for cable in cables if not scene.is_standby_link(cable, at_s))
         for name, cables in scene.exits.items()
     }
     return _shortest(exits_of, start, goal, lambda cable: bool(scene.down(cable, at_s)))
 
 
 def _shortest(
-    exits_of: Mapping[str, tuple[Cable, ...]], start: str, goal: str, broken: Callable[[Cable], bool]
-) -> tuple[Cable, ...] | None:
+    exits_of: Mapping[str, tuple[DirectedLink, ...]],
+    start: str,
+    goal: str,
+    broken: Callable[[DirectedLink], bool],
+) -> tuple[DirectedLink, ...] | None:
     """Return the shortest of the paths with the fewest broken links, or None if there is no path."""
-    came_by: dict[str, Cable | None] = {}
-    reached: deque[tuple[str, Cable | None]] = deque([(start, None)])
-    later: list[tuple[str, Cable | None]] = []
+    came_by: dict[str, DirectedLink | None] = {}
+    reached: deque[tuple[str, DirectedLink | None]] = deque([(start, None)])
+    later: list[tuple[str, DirectedLink | None]] = []
     while reached or later:
         if not reached:
             reached, later = deque(later), []
@@ -85,7 +88,7 @@ def _shortest(
                 (later if broken(cable) else reached).append((cable.far.device, cable))
     if goal not in came_by:
         return None
-    found: list[Cable] = []
+    found: list[DirectedLink] = []
     cable_in = came_by[goal]
     while cable_in is not None:
         found.append(cable_in)

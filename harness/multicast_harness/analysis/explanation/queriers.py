@@ -13,10 +13,10 @@ from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation.network_state import Step
 from multicast_harness.analysis.explanation.path import path_between
-from multicast_harness.analysis.explanation.subject import Case, trouble
+from multicast_harness.analysis.explanation.subject import TracedDatagram, link_effect
 from multicast_harness.analysis.explanation.vxlans import lost_on_vxlan
-from multicast_harness.analysis.observations.model import Igmp, TableLine
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.model import Igmp, TableUpdate
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.net.protocols.dialect import source_specific
 from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.net.protocols.snooping_config import HeaderCheck, SnoopingConfig
@@ -27,7 +27,7 @@ _DEFAULT_RESPONSE_S = 10.0
 """RFC 2236 section 8.3, RFC 2710 section 7.3."""
 
 
-def no_query_ever(case: Case, switch: str) -> Iterator[str]:
+def explain_never_queried(case: TracedDatagram, switch: str) -> Iterator[str]:
     """Explain why a switch has never received or sent a query."""
     domain = case.scene.domain(switch)
     running: list[str] = []
@@ -47,7 +47,7 @@ def no_query_ever(case: Case, switch: str) -> Iterator[str]:
         yield from _queries_not_received(case, switch, running[0])
         return
     if stopped:
-        yield root_cause(f"the querier on {stopped[0]} was {stopped_by(case, stopped[0])}")
+        yield root_cause(f"the querier on {stopped[0]} was {describe_querier_change(case, stopped[0])}")
     elif elsewhere:
         yield root_cause(_other_domain(case, switch, elsewhere[0]))
     elif _other_protocol(case, domain):
@@ -57,7 +57,7 @@ def no_query_ever(case: Case, switch: str) -> Iterator[str]:
         yield root_cause(f"no switch, router or host in the network runs an {case.protocol.upper()} querier")
 
 
-def _other_domain(case: Case, switch: str, device: str) -> str:
+def _other_domain(case: TracedDatagram, switch: str, device: str) -> str:
     """Explain why the querier on a device in another broadcast domain does not serve a switch."""
     scene = case.scene
     there = device if device in scene.switches else scene.hosts[device].switch
@@ -71,7 +71,7 @@ def _other_domain(case: Case, switch: str, device: str) -> str:
     )
 
 
-def _other_protocol(case: Case, domain: frozenset[str]) -> bool:
+def _other_protocol(case: TracedDatagram, domain: frozenset[str]) -> bool:
     other = "mld" if case.protocol == "igmp" else "igmp"
     return any(
         case.scene.querier_of(device, case.at_s, other) is not None
@@ -80,7 +80,7 @@ def _other_protocol(case: Case, domain: frozenset[str]) -> bool:
     )
 
 
-def stopped_by(case: Case, device: str) -> str:
+def describe_querier_change(case: TracedDatagram, device: str) -> str:
     """Describe when a querier was stopped: ``stopped at 60.0 s ("r1: querier off", line 14)``."""
     step = case.scene.last_querier_step(device, case.at_s, case.protocol)
     if step is None:
@@ -88,23 +88,23 @@ def stopped_by(case: Case, device: str) -> str:
     return f"{'stopped' if step.action.kind is ActionKind.STOP_QUERIER else 'started'} at {step.when}"
 
 
-def _queries_not_received(case: Case, switch: str, device: str) -> Iterator[str]:
+def _queries_not_received(case: TracedDatagram, switch: str, device: str) -> Iterator[str]:
     """Explain why a switch does not receive the queries of a device that runs a querier."""
-    if why := silent(case, device):
+    if why := explain_silent_querier(case, device):
         yield why
         return
     yield root_cause(f"the queries from {device} do not reach {switch}")
     yield from lost_queries(case, device, switch)
 
 
-def silent(case: Case, device: str) -> str:
+def explain_silent_querier(case: TracedDatagram, device: str) -> str:
     """Explain why a device's querier sends no queries. Empty if it does send them or the cause is unknown."""
     querier = case.scene.querier_of(device, case.at_s, case.protocol)
     if querier is None:
         return ""
     if device in case.scene.switches:
         config = case.behaviour(device)
-        if config is not None and config.standing_querier() is None:
+        if config is not None and config.effective_querier() is None:
             return _why_inactive(case, device, config)
         if any(query.sent for query in case.queries(device)):
             return ""
@@ -120,13 +120,13 @@ def silent(case: Case, device: str) -> str:
     return ""
 
 
-def _other_querier(case: Case, device: str, own: QuerierConfig) -> TableLine | None:
+def _other_querier(case: TracedDatagram, device: str, own: QuerierConfig) -> TableUpdate | None:
     """Return the device's latest querier entry if it names another querier, otherwise None."""
     known = [line for line in case.querier_lines(device) if line.present]
     return known[-1] if known and known[-1].address != str(own.address) else None
 
 
-def _standby(case: Case, switch: str, gone: str) -> str:
+def _standby(case: TracedDatagram, switch: str, gone: str) -> str:
     """Explain why a standby querier has not taken over from ``gone``. Empty if there is no standby.
 
     A standby waits for the Other Querier Present Interval (RFC 9776 section 8.5). An interval of 0 means that
@@ -136,7 +136,12 @@ def _standby(case: Case, switch: str, gone: str) -> str:
     for device in case.scene.queriers():
         place = device if device in case.scene.switches else case.scene.hosts[device].switch
         querier = case.scene.querier_of(device, case.at_s, case.protocol)
-        if querier is None or device == gone or place not in domain or not (why := silent(case, device)):
+        if (
+            querier is None
+            or device == gone
+            or place not in domain
+            or not (why := explain_silent_querier(case, device))
+        ):
             continue
         known = _other_querier(case, device, querier)
         if known is None or case.scene.device_with(known.address) != gone:
@@ -144,7 +149,7 @@ def _standby(case: Case, switch: str, gone: str) -> str:
         query_times = [query.at_s for query in case.queries(place) if query.source == known.address]
         interval_s = querier.other_querier_present_interval_s
         until_s = max(query_times, default=known.at_s) + interval_s
-        until = f"until {moment(until_s)}" if interval_s else "indefinitely"
+        until = f"until {format_time(until_s)}" if interval_s else "indefinitely"
         return root_cause(
             f"the standby querier on {device} has not taken over because it treats "
             f"{case.named(known.address)} as the elected querier {until}",
@@ -153,7 +158,7 @@ def _standby(case: Case, switch: str, gone: str) -> str:
     return ""
 
 
-def _why_inactive(case: Case, device: str, config: SnoopingConfig) -> str:
+def _why_inactive(case: TracedDatagram, device: str, config: SnoopingConfig) -> str:
     switch = case.scene.switches[device]
     if not config.snooping:
         return root_cause(f"the querier on {device} is inactive because snooping is disabled")
@@ -171,7 +176,7 @@ def _why_inactive(case: Case, device: str, config: SnoopingConfig) -> str:
     return root_cause(f"the querier on {device} is inactive because hosts would reject its source address")
 
 
-def lost_queries(case: Case, device: str, goal: str) -> Iterator[str]:
+def lost_queries(case: TracedDatagram, device: str, goal: str) -> Iterator[str]:
     """Describe the link or switch, if any, that blocks queries from ``device`` to ``goal``."""
     querier = case.scene.querier_of(device, case.at_s, case.protocol)
     way = path_between(case.scene, device, goal, case.at_s)
@@ -180,7 +185,7 @@ def lost_queries(case: Case, device: str, goal: str) -> Iterator[str]:
         if index and (lost := lost_on_vxlan(case, before.device, before.port, cable.near.port)):
             yield from lost
             return
-        passes, words = trouble(case, cable, case.queries_of(querier))
+        passes, words = link_effect(case, cable, case.queries_of(querier))
         if passes is not True:
             outcome = "are lost" if passes is False else "can be lost"
             yield root_cause(f"queries {outcome} because {words}")
@@ -190,13 +195,13 @@ def lost_queries(case: Case, device: str, goal: str) -> Iterator[str]:
             return
 
 
-def _why_not_processed(case: Case, device: str, querier: QuerierConfig, switch: str) -> str:
+def _why_not_processed(case: TracedDatagram, device: str, querier: QuerierConfig, switch: str) -> str:
     """Explain why a switch does not process a device's queries. Empty if it does, or if it is a host."""
     config = case.behaviour(switch) if switch in case.scene.switches else None
     if config is None or not config.snooping or querier.router_alert:
         return ""
     section = rules.HEADERS[case.protocol]
-    if not config.reads(router_alert=False):
+    if not config.recognises(router_alert=False):
         return root_cause(
             f"{switch} treats the queries from {device} as ordinary data because they lack the "
             "Router Alert option",
@@ -211,7 +216,7 @@ def _why_not_processed(case: Case, device: str, querier: QuerierConfig, switch: 
     return ""
 
 
-def ignores_any_source(case: Case, switch: str) -> str:
+def ignores_any_source(case: TracedDatagram, switch: str) -> str:
     """Return the reason for a switch that ignores any-source joins of a source-specific group."""
     return root_cause(
         f"{switch} ignores any-source joins for {case.group} because the group is in the "
@@ -220,7 +225,7 @@ def ignores_any_source(case: Case, switch: str) -> str:
     )
 
 
-def without_sources(case: Case, switch: str) -> Iterator[str]:
+def explain_missing_sources(case: TracedDatagram, switch: str) -> Iterator[str]:
     """Yield the reasons if a switch ignores the receiver's reports because they list no sources.
 
     Any querier with an older protocol version makes hosts omit sources, even if it is not the elected one.
@@ -233,7 +238,12 @@ def without_sources(case: Case, switch: str) -> Iterator[str]:
     for device in case.scene.queriers():
         place = device if device in case.scene.switches else case.scene.hosts[device].switch
         querier = case.scene.querier_of(device, case.at_s, case.protocol)
-        if place in domain and querier is not None and not querier.names_sources and not silent(case, device):
+        if (
+            place in domain
+            and querier is not None
+            and not querier.supports_sources
+            and not explain_silent_querier(case, device)
+        ):
             version = f"{case.protocol.upper()}v{querier.version}"
             yield root_cause(
                 f"{device} sends {version} queries, so {case.receiver} omits the sources from its reports",
@@ -246,11 +256,13 @@ def without_sources(case: Case, switch: str) -> Iterator[str]:
 # --- queries that have stopped ------------------------------------------------------------------------------
 
 
-def no_query_since(case: Case, switch: str, last: Igmp) -> Iterator[str]:
+def explain_no_query_since(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[str]:
     """Explain why no query followed the last one that a switch received."""
     if forged := forgery_of(case, last):
         forger, line = forged.action.target, forged.action.line
-        yield root_cause(f"{forger} forged a query from {last.source} at {moment(last.at_s)} (line {line})")
+        yield root_cause(
+            f"{forger} forged a query from {last.source} at {format_time(last.at_s)} (line {line})"
+        )
         yield from _real_querier_silent(case, switch)
         return
     device = switch if last.sent else case.scene.device_with(last.source)
@@ -263,11 +275,11 @@ def no_query_since(case: Case, switch: str, last: Igmp) -> Iterator[str]:
         yield standby
 
 
-def _querier_silent_since(case: Case, switch: str, device: str, last: Igmp) -> Iterator[str]:
+def _querier_silent_since(case: TracedDatagram, switch: str, device: str, last: Igmp) -> Iterator[str]:
     if case.scene.querier_of(device, case.at_s, case.protocol) is None:
         yield root_cause(f"the querier on {device} was {_describe_stop(case, device)}")
         return
-    if why := silent(case, device):
+    if why := explain_silent_querier(case, device):
         yield why
         return
     restart = case.last_step(device, ActionKind.RESTART_NODE, ActionKind.RESTART_SWITCH)
@@ -285,7 +297,7 @@ def _querier_silent_since(case: Case, switch: str, device: str, last: Igmp) -> I
             yield interval
 
 
-def _describe_stop(case: Case, device: str) -> str:
+def _describe_stop(case: TracedDatagram, device: str) -> str:
     """Describe the querier step or switch configuration step that stopped a device's querier."""
     own = case.scene.last_querier_step(device, case.at_s, case.protocol)
     configured = case.last_step(device, ActionKind.CONFIGURE)
@@ -295,7 +307,7 @@ def _describe_stop(case: Case, device: str) -> str:
     return f"stopped at {max(steps, key=lambda step: step.at_s).when}"
 
 
-def _single_query(case: Case, switch: str, last: Igmp) -> Iterator[str]:
+def _single_query(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[str]:
     """Explain a query from 0.0.0.0, sent by a switch without an address or after a topology change."""
     for device in sorted(case.scene.domain(switch)):
         querier = case.scene.querier_of(device, case.at_s, case.protocol)
@@ -304,16 +316,16 @@ def _single_query(case: Case, switch: str, last: Igmp) -> Iterator[str]:
     yield root_cause(f"the query from {last.source} was a one-off, and no querier sends from that address")
 
 
-def _real_querier_silent(case: Case, switch: str) -> Iterator[str]:
+def _real_querier_silent(case: TracedDatagram, switch: str) -> Iterator[str]:
     domain = case.scene.domain(switch)
     for device in case.scene.queriers():
         place = device if device in case.scene.switches else case.scene.hosts[device].switch
-        if place in domain and (why := silent(case, device)):
+        if place in domain and (why := explain_silent_querier(case, device)):
             yield why
             return
 
 
-def forgery_of(case: Case, query: Igmp) -> Step | None:
+def forgery_of(case: TracedDatagram, query: Igmp) -> Step | None:
     """Return the step that forged a query, or None if it was not forged."""
     found = None
     for step in case.scene.until(query.at_s + case.scene.history.guard_s):
@@ -325,7 +337,7 @@ def forgery_of(case: Case, query: Igmp) -> Step | None:
     return None if honest else found
 
 
-def response_time_s(case: Case, source: str) -> float:
+def response_time_s(case: TracedDatagram, source: str) -> float:
     """Return the maximum response time of the querier at ``source``, or the RFC default if it is unknown."""
     device = case.scene.device_with(source)
     querier = case.scene.querier_of(device, case.at_s, case.protocol) if device else None

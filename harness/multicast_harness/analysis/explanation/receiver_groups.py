@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from multicast_harness.analysis.explanation.subject import Case
-from multicast_harness.analysis.observations.phrases import count, moment, names
+from multicast_harness.analysis.explanation.subject import TracedDatagram
+from multicast_harness.analysis.observations.phrases import count, format_time, names
 from multicast_harness.plan.types.model import Cast, PlanStream
 
 
-def not_reported(case: Case) -> str:
+def explain_not_reported(case: TracedDatagram) -> str:
     """Explain why the receiver's reports do not request this datagram. Return an empty string if they do.
 
     Reports cover all of a host's sockets, so it may have joined the group for another stream.
@@ -15,10 +15,10 @@ def not_reported(case: Case) -> str:
     others = _other_memberships(case)
     if _is_joined_by_stack(case) or any(_is_for_source(case, other) for other in others):
         return ""
-    return f"{case.receiver} {unwanted}" if (unwanted := not_wanted(case)) else ""
+    return f"{case.receiver} {unwanted}" if (unwanted := explain_not_wanted(case)) else ""
 
 
-def not_wanted(case: Case) -> str:
+def explain_not_wanted(case: TracedDatagram) -> str:
     """Explain why the receiver does not want this stream, omitting its name. Empty if it does want it."""
     intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
     if any(start <= case.at_s < end for start, end in intervals):
@@ -35,11 +35,15 @@ def not_wanted(case: Case) -> str:
     later = [start for start, _ in intervals if start > case.at_s]
     before = [end for _, end in intervals if end <= case.at_s]
     if before:
-        return f"left {case.group} at {moment(max(before))}"
-    return f"does not join {case.group} until {moment(min(later))}" if later else f"never joins {case.group}"
+        return f"left {case.group} at {format_time(max(before))}"
+    return (
+        f"does not join {case.group} until {format_time(min(later))}"
+        if later
+        else f"never joins {case.group}"
+    )
 
 
-def _join_error(case: Case) -> str:
+def _join_error(case: TracedDatagram) -> str:
     """Explain why the receiver's kernel rejected its join. Return an empty string if the join succeeded."""
     if not case.scene.history.members.is_refused(case.stream.number, case.receiver, case.at_s):
         return ""
@@ -50,19 +54,19 @@ def _join_error(case: Case) -> str:
     )
 
 
-def _program_mismatch(case: Case) -> str:
+def _program_mismatch(case: TracedDatagram) -> str:
     """Describe the setting of the receiving program, if any, that makes it miss the sender's datagrams."""
     tools = case.scene.plan.tools
     tool = next((planned_tool for planned_tool in tools if planned_tool.number == case.stream.number), None)
     return "" if tool is None else tool.not_heard(case.sender, case.receiver)
 
 
-def _is_joined_by_stack(case: Case) -> bool:
+def _is_joined_by_stack(case: TracedDatagram) -> bool:
     """Return whether the receiver's IP stack joins the group automatically."""
     return case.stream.group in case.scene.hosts[case.receiver].own_groups
 
 
-def _other_memberships(case: Case) -> tuple[PlanStream, ...]:
+def _other_memberships(case: TracedDatagram) -> tuple[PlanStream, ...]:
     """Return the other streams for which the receiver is a member of the group at the case's time."""
     members = case.scene.history.members
     return tuple(
@@ -75,5 +79,5 @@ def _other_memberships(case: Case) -> tuple[PlanStream, ...]:
     )
 
 
-def _is_for_source(case: Case, stream: PlanStream) -> bool:
+def _is_for_source(case: TracedDatagram, stream: PlanStream) -> bool:
     return not stream.source_specific or case.sender in stream.senders

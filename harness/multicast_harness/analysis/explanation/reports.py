@@ -11,11 +11,11 @@ from dataclasses import dataclass
 
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import consequence, root_cause
-from multicast_harness.analysis.explanation.hosts import fails
-from multicast_harness.analysis.explanation.network_state import Cable, end_words
-from multicast_harness.analysis.explanation.path import backwards, path_between
-from multicast_harness.analysis.explanation.routers import no_router_port
-from multicast_harness.analysis.explanation.subject import Case, trouble
+from multicast_harness.analysis.explanation.hosts import explain_failed_header_check
+from multicast_harness.analysis.explanation.network_state import DirectedLink, format_end
+from multicast_harness.analysis.explanation.path import path_between, reverse_path
+from multicast_harness.analysis.explanation.routers import explain_missing_router_port
+from multicast_harness.analysis.explanation.subject import TracedDatagram, link_effect
 from multicast_harness.analysis.explanation.vxlans import lost_on_vxlan
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.snooping_config import FloodUntil, RelayTo
@@ -23,7 +23,7 @@ from multicast_harness.plan.types.model import End
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Lost:
+class ReportLoss:
     """The point where reports are lost, as either a chain of reasons or a port that needs explaining.
 
     ``unlisted`` is a switch port on the path that should be a member port for the receiver but is not.
@@ -33,12 +33,12 @@ class Lost:
     unlisted: End | None = None
 
 
-def report_path(case: Case, switch: str) -> tuple[Cable, ...]:
+def report_path(case: TracedDatagram, switch: str) -> tuple[DirectedLink, ...]:
     """Return the links from the receiver to a switch, starting with the receiver's own link."""
-    return backwards(path_between(case.scene, switch, case.receiver, case.at_s))
+    return reverse_path(path_between(case.scene, switch, case.receiver, case.at_s))
 
 
-def lost_reports(case: Case, switch: str) -> Iterator[Lost]:
+def lost_reports(case: TracedDatagram, switch: str) -> Iterator[ReportLoss]:
     """Yield the points where the receiver's reports are lost before reaching a switch, if any.
 
     The most recently seen report format is checked first. The other format is checked too, since it may have
@@ -52,28 +52,32 @@ def lost_reports(case: Case, switch: str) -> Iterator[Lost]:
             yield lost
 
 
-def _lost(case: Case, switch: str, cables: tuple[Cable, ...], records: bool) -> Lost | None:
+def _lost(
+    case: TracedDatagram, switch: str, cables: tuple[DirectedLink, ...], records: bool
+) -> ReportLoss | None:
     for index, cable in enumerate(cables):
-        passes, words = trouble(case, cable, case.reports(records=records))
+        passes, words = link_effect(case, cable, case.reports(records=records))
         if passes is not True:
             outcome = "are lost" if passes is False else "can be lost"
-            return Lost(reasons=(root_cause(f"the reports from {case.receiver} {outcome} because {words}"),))
+            return ReportLoss(
+                reasons=(root_cause(f"the reports from {case.receiver} {outcome} because {words}"),)
+            )
         here = cable.far.device
-        if why := fails(case, here):
-            return Lost(reasons=(why,))
+        if why := explain_failed_header_check(case, here):
+            return ReportLoss(reasons=(why,))
         if here == switch:
             return None
         member = case.last_member_line(here, cable.far.port)
         if _snoops(case, here) and (member is None or not member.present):
-            return Lost(unlisted=cable.far)
+            return ReportLoss(unlisted=cable.far)
         onward = cables[index + 1]
         lost = lost_on_vxlan(case, here, cable.far.port, onward.near.port)
         if lost or not _relays(case, here, onward.near.port, records):
-            return Lost(reasons=lost or tuple(_explain_not_relayed(case, here, cable.far.port, onward)))
+            return ReportLoss(reasons=lost or tuple(_explain_not_relayed(case, here, cable.far.port, onward)))
     return None
 
 
-def _has_records(case: Case, cables: tuple[Cable, ...]) -> bool:
+def _has_records(case: TracedDatagram, cables: tuple[DirectedLink, ...]) -> bool:
     """Return whether the receiver's reports use group records (IGMPv3, MLDv2), judging by those recorded."""
     newest = "report v3" if case.protocol == "igmp" else "report v2"
     edge = next(cable.far for cable in cables if not case.scene.switches[cable.far.device].is_bond)
@@ -84,12 +88,12 @@ def _has_records(case: Case, cables: tuple[Cable, ...]) -> bool:
     return version is None or f"report v{version}" == newest
 
 
-def _snoops(case: Case, switch: str) -> bool:
+def _snoops(case: TracedDatagram, switch: str) -> bool:
     mode = case.tables(switch).mode
     return mode is not None and mode.snooping
 
 
-def _relays(case: Case, switch: str, port: str, records: bool) -> bool:
+def _relays(case: TracedDatagram, switch: str, port: str, records: bool) -> bool:
     """Return whether a switch forwards reports through a port at the case's time."""
     config = case.behaviour(switch)
     if config is None or not _snoops(case, switch):
@@ -101,7 +105,9 @@ def _relays(case: Case, switch: str, port: str, records: bool) -> bool:
     return port in case.tables(switch).router_ports
 
 
-def _explain_not_relayed(case: Case, switch: str, inward: str, onward: Cable) -> Iterator[str]:
+def _explain_not_relayed(
+    case: TracedDatagram, switch: str, inward: str, onward: DirectedLink
+) -> Iterator[str]:
     """Explain that a switch does not forward reports because the onward port is not a router port."""
     far = onward.far
     yield consequence(
@@ -115,23 +121,23 @@ def _explain_not_relayed(case: Case, switch: str, inward: str, onward: Cable) ->
     if queries and queries[-1].port != onward.near.port and not _is_down(case, switch, queries[-1].port):
         querier = switch if queries[-1].sent else case.named(queries[-1].source)
         yield consequence(
-            f"the querier {querier} is behind {end_words(far)}, so that port should be a router port, "
+            f"the querier {querier} is behind {format_end(far)}, so that port should be a router port, "
             "but it is not one",
             statement=f"{far.device} has no router port towards {switch} and does not forward the group "
             f"to {switch}",
         )
-        yield from no_router_port(case, far.device, far.port)
+        yield from explain_missing_router_port(case, far.device, far.port)
         return
-    yield from no_router_port(case, switch, onward.near.port)
+    yield from explain_missing_router_port(case, switch, onward.near.port)
 
 
-def _is_down(case: Case, switch: str, port: str) -> bool:
+def _is_down(case: TracedDatagram, switch: str, port: str) -> bool:
     """Return whether a port's link is down. Queries that the switch sent itself have no port or link."""
-    cable = case.scene.cable_of(switch, port)
+    cable = case.scene.link_at(switch, port)
     return cable is not None and bool(case.scene.down(cable, case.at_s))
 
 
-def kept_back(case: Case, switch: str) -> Iterator[str]:
+def explain_report_suppression(case: TracedDatagram, switch: str) -> Iterator[str]:
     """Yield the reason, if any, why the receiver suppresses its own reports.
 
     Hosts that use older protocol versions do so when they receive another member's report (RFC 2236 section

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from multicast_harness.analysis.explanation.model import Hop, HopKind
-from multicast_harness.analysis.explanation.subject import Case
+from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.plan.types.model import Cast, PlanHost, PlanStream
 from multicast_harness.plan.types.routing import stays_on_link
 
@@ -19,16 +19,16 @@ _TTL = "RFC 1812 section 5.3.1"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Crossing:
+class RouterCrossing:
     """A router on the path, with its ingress (``heard``) and egress (``out``) interfaces."""
 
     heard: PlanHost
     out: PlanHost
 
 
-def networks(case: Case) -> tuple[tuple[Case, Crossing | None], ...]:
+def networks(case: TracedDatagram) -> tuple[tuple[TracedDatagram, RouterCrossing | None], ...]:
     """Return the case for each network with the router that follows it (None for the last network)."""
-    found: list[tuple[Case, Crossing | None]] = []
+    found: list[tuple[TracedDatagram, RouterCrossing | None]] = []
     here = case
     for crossing in _crossings(case):
         found.append((replace(here, receiver=crossing.heard.name), crossing))
@@ -37,11 +37,11 @@ def networks(case: Case) -> tuple[tuple[Case, Crossing | None], ...]:
     return (*found, (here, None))
 
 
-def _decrement_ttl(case: Case) -> PlanStream:
+def _decrement_ttl(case: TracedDatagram) -> PlanStream:
     return replace(case.stream, ttl=max(case.stream.ttl - 1, 0))
 
 
-def _crossings(case: Case) -> tuple[Crossing, ...]:
+def _crossings(case: TracedDatagram) -> tuple[RouterCrossing, ...]:
     """Return the routers along the group's multicast routes or, failing that, along the shortest path."""
     scene = case.scene
     if not any(host.forwards for host in scene.plan.routers):
@@ -50,19 +50,19 @@ def _crossings(case: Case) -> tuple[Crossing, ...]:
     return tuple(_by_hops(case)) if by_routes is None else by_routes
 
 
-def _by_hops(case: Case) -> Iterator[Crossing]:
+def _by_hops(case: TracedDatagram) -> Iterator[RouterCrossing]:
     hosts = case.scene.hosts
     switch, goal = hosts[case.sender].switch, hosts[case.receiver].switch
     while (way := case.scene.next_hops.over(switch, goal)) is not None:
-        yield Crossing(heard=way[0], out=way[1])
+        yield RouterCrossing(heard=way[0], out=way[1])
         switch = way[1].switch
 
 
-def _by_routes(case: Case) -> tuple[Crossing, ...] | None:
+def _by_routes(case: TracedDatagram) -> tuple[RouterCrossing, ...] | None:
     """Return the first path of multicast routes that reaches the receiver's network, or None."""
     scene, group = case.scene, case.stream.group
     goal = scene.domain(scene.hosts[case.receiver].switch)
-    waiting: list[tuple[str, tuple[Crossing, ...]]] = [(scene.hosts[case.sender].switch, ())]
+    waiting: list[tuple[str, tuple[RouterCrossing, ...]]] = [(scene.hosts[case.sender].switch, ())]
     seen: set[str] = set()
     for switch, way in waiting:
         domain = scene.domain(switch)
@@ -72,11 +72,11 @@ def _by_routes(case: Case) -> tuple[Crossing, ...] | None:
             ingress, out = scene.hosts[route.came_in], scene.hosts[route.goes_out]
             if ingress.switch in domain and out.name not in seen and route.includes(group):
                 seen.add(out.name)
-                waiting.append((out.switch, (*way, Crossing(heard=ingress, out=out))))
+                waiting.append((out.switch, (*way, RouterCrossing(heard=ingress, out=out))))
     return None
 
 
-def router_hop(case: Case, crossing: Crossing) -> Hop:
+def router_hop(case: TracedDatagram, crossing: RouterCrossing) -> Hop:
     """Return a router's decision about the datagram. ``case`` is the case for the ingress network."""
     ingress, out = crossing.heard, crossing.out
     router = ingress.node or ingress.name
@@ -99,7 +99,7 @@ def router_hop(case: Case, crossing: Crossing) -> Hop:
     )
 
 
-def _why_not_forwarded(case: Case, crossing: Crossing, between: str) -> tuple[str, str]:
+def _why_not_forwarded(case: TracedDatagram, crossing: RouterCrossing, between: str) -> tuple[str, str]:
     """Return why a router does not forward the datagram, and the rule. Both are empty if it forwards it."""
     group, ttl = case.stream.group, case.stream.ttl
     hops = "TTL" if group.version == 4 else "hop limit"

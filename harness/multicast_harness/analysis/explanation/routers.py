@@ -10,18 +10,18 @@ from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import consequence, root_cause
-from multicast_harness.analysis.explanation.queriers import no_query_ever, no_query_since
-from multicast_harness.analysis.explanation.subject import Case
-from multicast_harness.analysis.explanation.versions import unread_queries
+from multicast_harness.analysis.explanation.queriers import explain_never_queried, explain_no_query_since
+from multicast_harness.analysis.explanation.subject import TracedDatagram
+from multicast_harness.analysis.explanation.versions import describe_unsupported_queries
 from multicast_harness.analysis.observations.causes import in_brackets
-from multicast_harness.analysis.observations.model import Igmp, TableLine
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.model import Igmp, TableUpdate
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.net.protocols.causes import CauseKind
 from multicast_harness.plan.types.model import ActionKind, End
 from multicast_harness.scenario.source.duration import text as seconds
 
 
-def no_router_port(case: Case, switch: str, port: str) -> Iterator[str]:
+def explain_missing_router_port(case: TracedDatagram, switch: str, port: str) -> Iterator[str]:
     """Explain why a port is not a router port at the case's time."""
     line = case.last_router_line(switch, port)
     here = case.queries(switch, port=port)
@@ -33,22 +33,25 @@ def no_router_port(case: Case, switch: str, port: str) -> Iterator[str]:
         yield from _queries_that_do_not_count(case, switch, port, here)
 
 
-def _explain_removal(case: Case, switch: str, line: TableLine, here: tuple[Igmp, ...]) -> Iterator[str]:
+def _explain_removal(
+    case: TracedDatagram, switch: str, line: TableUpdate, here: tuple[Igmp, ...]
+) -> Iterator[str]:
     place, config = case.towards(switch, line.port), case.behaviour(switch)
     if line.cause.kind is not CauseKind.ROUTER_PORT_AGED or config is None or not here:
-        lost = f"port {place} on {switch} stopped being a router port at {moment(line.at_s)}"
+        lost = f"port {place} on {switch} stopped being a router port at {format_time(line.at_s)}"
         yield consequence(f"{lost}{in_brackets(line.cause)}", statement=lost)
-        cable = case.scene.cable_of(switch, line.port)
+        cable = case.scene.link_at(switch, line.port)
         if cable is not None and (down := case.scene.down(cable, case.at_s)):
             yield root_cause(f"the link {cable} has been {down}")
         elif here:
-            yield from no_query_since(case, switch, here[-1])
+            yield from explain_no_query_since(case, switch, here[-1])
         return
     last = [query for query in here if query.at_s <= line.at_s] or list(here)
     lives_s = config.router_port_interval_s
     yield consequence(
-        f"router port {place} on {switch} expired at {moment(line.at_s)} after {seconds(lives_s)} without a "
-        f"query; the last query arrived at {moment(last[-1].at_s)} from {case.named(last[-1].source)}",
+        f"router port {place} on {switch} expired at {format_time(line.at_s)} "
+        f"after {seconds(lives_s)} without a "
+        f"query; the last query arrived at {format_time(last[-1].at_s)} from {case.named(last[-1].source)}",
         statement=f"router port {place} on {switch} expired after {seconds(lives_s)}",
     )
     device = case.scene.device_with(last[-1].source)
@@ -65,15 +68,15 @@ def _explain_removal(case: Case, switch: str, line: TableLine, here: tuple[Igmp,
             includes_effect=True,
         )
         return
-    yield from no_query_since(case, switch, last[-1])
+    yield from explain_no_query_since(case, switch, last[-1])
 
 
-def _no_query_there(case: Case, switch: str, port: str) -> Iterator[str]:
+def _no_query_there(case: TracedDatagram, switch: str, port: str) -> Iterator[str]:
     queries = case.queries(switch)
     place = case.towards(switch, port)
     if not queries:
         yield f"{switch} has never received a query from which to learn a router port"
-        yield from no_query_ever(case, switch)
+        yield from explain_never_queried(case, switch)
         return
     last = queries[-1]
     if last.sent:
@@ -84,28 +87,34 @@ def _no_query_there(case: Case, switch: str, port: str) -> Iterator[str]:
         return
     elsewhere = (
         f"the last query from {case.named(last.source)} arrived on port {case.towards(switch, last.port)} "
-        f"at {moment(last.at_s)}"
+        f"at {format_time(last.at_s)}"
     )
     opened = case.last_step_at(End(device=switch, port=port), ActionKind.LINK_UP)
     if opened is not None and opened.at_s > last.at_s:
         yield root_cause(
             f"port {place} has received no query since it started forwarding at {opened.when}; {elsewhere}",
-            statement=f"port {place} on {switch} started forwarding at {moment(opened.at_s)} and has not "
+            statement=f"port {place} on {switch} started forwarding at "
+            f"{format_time(opened.at_s)} and has not "
             "received a query yet",
         )
-        yield from no_query_since(case, switch, last)
+        yield from explain_no_query_since(case, switch, last)
     else:
         yield f"port {place} has never received a query; {elsewhere}"
-        yield from map(str, no_query_since(case, switch, last))  # evidence only: it concerns another port
+        yield from map(
+            str, explain_no_query_since(case, switch, last)
+        )  # evidence only: it concerns another port
 
 
-def _queries_that_do_not_count(case: Case, switch: str, port: str, here: tuple[Igmp, ...]) -> Iterator[str]:
+def _queries_that_do_not_count(
+    case: TracedDatagram, switch: str, port: str, here: tuple[Igmp, ...]
+) -> Iterator[str]:
     config = case.behaviour(switch)
     nowhere = all(query.source in {"0.0.0.0", "::"} for query in here)  # noqa: S104  no socket is bound
     if nowhere and config is not None and not config.learn_router_from_zero:
         source = here[-1].source
         yield root_cause(
-            f"all queries on port {port} since {moment(here[0].at_s)} have had the source address {source}, "
+            f"all queries on port {port} since {format_time(here[0].at_s)} "
+            f"have had the source address {source}, "
             f"and {switch} does not learn router ports from such queries",
             rules.NO_ROUTER_AT_ZERO[case.protocol],
             statement=f"the querier sends from {source}, and {switch} does not learn router ports from "
@@ -113,11 +122,11 @@ def _queries_that_do_not_count(case: Case, switch: str, port: str, here: tuple[I
         )
         return
     device = case.scene.device_with(here[-1].source)
-    if device and config is not None and (unsupported := unread_queries(case, switch, device)):
+    if device and config is not None and (unsupported := describe_unsupported_queries(case, switch, device)):
         yield root_cause(
             f"{unsupported}, which {switch} does not support, so port {port} does not become a router port",
             rules.UNKNOWN_MESSAGES[case.protocol],
         )
         return
-    at, querier = moment(here[-1].at_s), case.named(here[-1].source)
+    at, querier = format_time(here[-1].at_s), case.named(here[-1].source)
     yield f"port {port} has received queries, most recently at {at} from {querier}"

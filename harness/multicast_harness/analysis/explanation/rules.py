@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness.plan.settings.mld import ONE_SETTING
+from multicast_harness.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
 from multicast_harness.plan.types.model import PlanSwitch
 from multicast_harness.scenario.profiles import is_file, load
 
@@ -40,7 +40,7 @@ def setting(switch: PlanSwitch, config: SnoopingConfig, name: str, *fields: str)
     """
     if is_file(switch.profile):
         return f"profile {switch.profile}"
-    of_mld = config.dialect is Dialect.MLD and switch.platform not in ONE_SETTING
+    of_mld = config.dialect is Dialect.MLD and switch.platform not in SHARED_SETTINGS_PLATFORMS
     shipped = {"snooping": "mld_snooping"} if of_mld else {}
     try:
         profile = load(switch.profile)
@@ -51,7 +51,7 @@ def setting(switch: PlanSwitch, config: SnoopingConfig, name: str, *fields: str)
     if any(getattr(config, field) != getattr(profile, own) for field, own in compared):
         return SET_BY_SCENARIO
     if origin.inherited_from:
-        return f"profile {switch.profile}, {origin.standing}"
+        return f"profile {switch.profile}, {origin.verification_status}"
     return f"profile {switch.profile}" if origin.verified else f"profile {switch.profile}, unverified"
 
 

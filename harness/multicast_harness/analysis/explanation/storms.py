@@ -5,12 +5,12 @@ from __future__ import annotations
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation.path import path_between
-from multicast_harness.analysis.explanation.subject import Case
+from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types.model import Cast, End, PlanStream
 
 
-def dropped_in_a_storm(case: Case, end: End) -> str:
+def explain_storm_control(case: TracedDatagram, end: End) -> str:
     """Explain why storm control drops some of the multicast entering a port. Empty if it drops none.
 
     Probe tool traffic is not counted. If the plan has probe tools, drops are therefore reported even when the
@@ -36,7 +36,7 @@ def dropped_in_a_storm(case: Case, end: End) -> str:
     )
 
 
-def _comes_in(case: Case, stream: PlanStream, end: End) -> float:
+def _comes_in(case: TracedDatagram, stream: PlanStream, end: End) -> float:
     """Return the rate at which a stream's datagrams enter a port, per second."""
     if stream.cast is not Cast.MULTICAST or not stream.start_s <= case.at_s < stream.stop_s:
         return 0.0

@@ -12,10 +12,10 @@ from enum import Enum
 
 from multicast_harness.analysis.explanation.bonds import headers_of, message_headers
 from multicast_harness.analysis.explanation.model import Hop
-from multicast_harness.analysis.explanation.network_state import Cable, Frames, Scene, Step
+from multicast_harness.analysis.explanation.network_state import DirectedLink, Frames, NetworkState, Step
 from multicast_harness.analysis.explanation.path import path_between
-from multicast_harness.analysis.observations.model import Igmp, TableLine
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.model import Igmp, TableUpdate
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.analysis.observations.switch_log import Tables, protocol_of
 from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
@@ -29,7 +29,7 @@ _HEADERS = {4: 28, 6: 48}
 """Combined size of the IP and UDP headers in bytes (RFC 791 section 3.1, RFC 8200 section 3, RFC 768)."""
 
 
-class Assumed(Enum):
+class BridgeAssumption(Enum):
     """Whether native bridges are assumed to prune. They do not report this, so only deliveries reveal it.
 
     AS_RECORDED infers the state from the queries they received. Their timers fire up to an eighth late.
@@ -41,18 +41,18 @@ class Assumed(Enum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Case:
+class TracedDatagram:
     """One datagram of ``stream``, explained using the state of tables and links at ``at_s``."""
 
-    scene: Scene
+    scene: NetworkState
     stream: PlanStream
     sender: str
     receiver: str
     at_s: float
-    assumed: Assumed = Assumed.AS_RECORDED
+    assumed: BridgeAssumption = BridgeAssumption.AS_RECORDED
     enters_at: str = ""
     """The router interface through which the datagram enters this network. Empty in the sender's network."""
-    tracer: Callable[[Case], Iterator[Hop]] | None = None
+    tracer: Callable[[TracedDatagram], Iterator[Hop]] | None = None
     """Yields the hops of a case, to trace the outer packet of a VXLAN. Without it, the packet passes."""
 
     @property
@@ -107,7 +107,7 @@ class Case:
         to = routers if records else group
         return replace(self.messages, headers=message_headers(mac_bytes(host.mac), source, to))
 
-    def path_between(self) -> tuple[Cable, ...]:
+    def path_between(self) -> tuple[DirectedLink, ...]:
         """Return the datagram's path from the sender to the receiver."""
         return path_between(self.scene, self.enters_at or self.sender, self.receiver, self.at_s)
 
@@ -121,41 +121,41 @@ class Case:
         A native bridge does not report the expiry of a querier, so this infers it from the timeout.
         """
         known = self.scene.history.switches.tables_at(switch, self.at_s, self.protocol)
-        if not self.is_genuine(switch) or self.assumed is Assumed.PRUNES:
+        if not self.is_native(switch) or self.assumed is BridgeAssumption.PRUNES:
             return known
-        forgotten = self.assumed is Assumed.FLOODS or self._querier_is_forgotten(switch)
+        forgotten = self.assumed is BridgeAssumption.FLOODS or self._querier_is_forgotten(switch)
         return replace(known, querier="") if forgotten else known
 
-    def is_genuine(self, switch: str) -> bool:
+    def is_native(self, switch: str) -> bool:
         """Return whether a switch is a Linux bridge or Open vSwitch, which log less than emulated ones."""
         return self.scene.switches[switch].data_plane is not DataPlane.EMULATED
 
     def _querier_is_forgotten(self, switch: str) -> bool:
         config = self.behaviour(switch)
-        if config is None or config.standing_querier() is not None:
+        if config is None or config.effective_querier() is not None:
             return False
         last_s = max((query.at_s for query in self.queries(switch)), default=0.0)
         return self.at_s - last_s > config.other_querier_interval_s
 
     # --- switch logs ----------------------------------------------------------------------------------------
 
-    def _lines(self, switch: str, table: str) -> Iterator[TableLine]:
+    def _lines(self, switch: str, table: str) -> Iterator[TableUpdate]:
         for event in self.scene.history.switches.until(switch, self.at_s):
-            if isinstance(event, TableLine) and event.table == table and event.protocol == self.protocol:
+            if isinstance(event, TableUpdate) and event.table == table and event.protocol == self.protocol:
                 yield event
 
-    def last_member_line(self, switch: str, port: str, group: str = "") -> TableLine | None:
+    def last_member_line(self, switch: str, port: str, group: str = "") -> TableUpdate | None:
         """Return the last change to a port's membership, or None if it was never a member."""
         wanted = group or self.group
         lines = [line for line in self._lines(switch, "member") if (line.port, line.group) == (port, wanted)]
         return lines[-1] if lines else None
 
-    def last_router_line(self, switch: str, port: str) -> TableLine | None:
+    def last_router_line(self, switch: str, port: str) -> TableUpdate | None:
         """Return the last change to a port's router port status, or None if it was never a router port."""
         lines = [line for line in self._lines(switch, "router-port") if line.port == port]
         return lines[-1] if lines else None
 
-    def querier_lines(self, device: str) -> tuple[TableLine, ...]:
+    def querier_lines(self, device: str) -> tuple[TableUpdate, ...]:
         """Return the changes to a switch's or router's querier entry, in chronological order."""
         return tuple(self._lines(device, "querier"))
 
@@ -216,10 +216,10 @@ class Case:
 
     def since(self, at_s: float) -> str:
         """Format a start time as "since 20.0 s", or as "since the start" if it is not after time 0."""
-        return "since the start" if at_s <= 0 else f"since {moment(at_s)}"
+        return "since the start" if at_s <= 0 else f"since {format_time(at_s)}"
 
 
-def trouble(case: Case, cable: Cable, frames: Frames) -> tuple[bool | None, str]:
+def link_effect(case: TracedDatagram, cable: DirectedLink, frames: Frames) -> tuple[bool | None, str]:
     """Return whether a link passes the frames at the case's time, and a description of its effect.
 
     The first value is None if only some frames pass. The description is empty if the link has no effect.
@@ -227,8 +227,8 @@ def trouble(case: Case, cable: Cable, frames: Frames) -> tuple[bool | None, str]
     if why := case.scene.down(cable, case.at_s):
         return False, f"the link {cable} has been {why}"
     impairments, step = case.scene.impairments(cable.near, case.at_s)
-    since = f", starting at {moment(step.at_s)} (line {step.action.line})" if step is not None else ""
-    concerned = [impairment for impairment in impairments if frames.meant_by(impairment)]
+    since = f", starting at {format_time(step.at_s)} (line {step.action.line})" if step is not None else ""
+    concerned = [impairment for impairment in impairments if frames.is_affected_by(impairment)]
     for impairment in concerned:
         if impairment.loss == 1:
             return False, f"the link {cable} drops all {impairment.frames or 'frames'}{since}"

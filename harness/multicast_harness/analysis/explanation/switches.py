@@ -14,20 +14,24 @@ from typing import assert_never
 
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import cause_of_drop, root_cause, root_causes, sentences
-from multicast_harness.analysis.explanation.members import no_member
+from multicast_harness.analysis.explanation.members import explain_missing_member
 from multicast_harness.analysis.explanation.model import Hop, HopKind
-from multicast_harness.analysis.explanation.queriers import no_query_ever, response_time_s, stopped_by
-from multicast_harness.analysis.explanation.receiver_groups import not_reported, not_wanted
-from multicast_harness.analysis.explanation.routers import no_router_port
-from multicast_harness.analysis.explanation.subject import Case
+from multicast_harness.analysis.explanation.queriers import (
+    describe_querier_change,
+    explain_never_queried,
+    response_time_s,
+)
+from multicast_harness.analysis.explanation.receiver_groups import explain_not_reported, explain_not_wanted
+from multicast_harness.analysis.explanation.routers import explain_missing_router_port
+from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.analysis.observations.causes import in_brackets
-from multicast_harness.analysis.observations.model import TableLine
-from multicast_harness.analysis.observations.phrases import count, moment, names
+from multicast_harness.analysis.observations.model import TableUpdate
+from multicast_harness.analysis.observations.phrases import count, format_time, names
 from multicast_harness.analysis.observations.switch_log import Tables
 from multicast_harness.net.protocols.causes import NO_CAUSE, CauseKind
 from multicast_harness.net.protocols.dialect import never_pruned
 from multicast_harness.net.protocols.effects import (
-    EVERY_SOURCE,
+    ANY_SOURCE,
     FilterMode,
     ForwardingMode,
     SourceFilter,
@@ -48,7 +52,7 @@ _MAX_REASONS = 5
 """The maximum number of reasons shown as evidence. The stated cause is derived from the whole chain."""
 
 
-def switch_hop(case: Case, switch: str, port: str) -> Hop:
+def switch_hop(case: TracedDatagram, switch: str, port: str) -> Hop:
     """Return the switch's decision about forwarding the datagram through ``port``."""
     config = case.behaviour(switch)
     if config is None:
@@ -79,7 +83,7 @@ def switch_hop(case: Case, switch: str, port: str) -> Hop:
     )
 
 
-def _cause(case: Case, rule: ForwardingRule, why: str, reasons: tuple[str, ...]) -> str:
+def _cause(case: TracedDatagram, rule: ForwardingRule, why: str, reasons: tuple[str, ...]) -> str:
     """State the cause of a switch's decision in complete sentences."""
     scene = case.scene
     causes = root_causes(scene, reasons)
@@ -126,12 +130,12 @@ def forwarding(switch: PlanSwitch, config: SnoopingConfig, tables: Tables) -> Fo
 def read_filter(text: str) -> SourceFilter:
     """Parse a recorded filter such as "include 10.77.0.3" or "exclude 10.77.0.3". Empty means all sources."""
     if not text:
-        return EVERY_SOURCE
+        return ANY_SOURCE
     mode, *sources = text.split()
     return SourceFilter(mode=FilterMode(mode), sources=tuple(map(ip_address, sources)))
 
 
-def _summarise_tables(case: Case, tables: Tables, plane: ForwardingTables) -> str:
+def _summarise_tables(case: TracedDatagram, tables: Tables, plane: ForwardingTables) -> str:
     """Summarise the tables for the group: ``member ports: p1 p4; router ports: none; querier: none``."""
     if not plane.snooping:
         return ""
@@ -150,7 +154,7 @@ class _PortRules:
 
     def __init__(
         self,
-        case: Case,
+        case: TracedDatagram,
         switch: str,
         port: str,
         config: SnoopingConfig,
@@ -208,10 +212,11 @@ class _PortRules:
             )
         return why, self._why_not_egress(), cited
 
-    def _over_port_limit(self, line: TableLine) -> Finding:
+    def _over_port_limit(self, line: TableUpdate) -> Finding:
         limit = count(self._config.most_groups_per_port, "group")
         why = (
-            f"{self._place} exceeded its limit of {limit} at {moment(line.at_s)} and now receives all groups"
+            f"{self._place} exceeded its limit of {limit} at "
+            f"{format_time(line.at_s)} and now receives all groups"
         )
         return why, iter(()), self._setting("most_groups_per_port")
 
@@ -232,7 +237,7 @@ class _PortRules:
     def _setting(self, name: str, *more: str) -> str:
         return rules.setting(self._planned, self._config, name, name, *more)
 
-    def _since(self, line: TableLine | None) -> Iterator[str]:
+    def _since(self, line: TableUpdate | None) -> Iterator[str]:
         if line is not None and line.present:
             yield f"the table entry has existed {self._case.since(line.at_s)}{in_brackets(line.cause)}"
 
@@ -241,7 +246,7 @@ class _PortRules:
         if not config.snooping:
             why = f"{switch} floods all groups because {self._protocol.upper()} snooping is disabled"
             return why, iter(()), self._setting("snooping")
-        if self._case.is_genuine(switch) and (hidden := self._inferred_flooding()):
+        if self._case.is_native(switch) and (hidden := self._inferred_flooding()):
             return hidden, iter(()), self._setting("flood_until")
         if self._waits_for_a_querier():
             why = f"{switch} floods all groups until it detects a querier"
@@ -278,17 +283,20 @@ class _PortRules:
         if gone:
             last = gone[-1]
             querier = self._case.named(last.address)
-            yield f"the querier {querier} has been absent since {moment(last.at_s)}{in_brackets(last.cause)}"
+            yield (
+                f"the querier {querier} has been absent since "
+                f"{format_time(last.at_s)}{in_brackets(last.cause)}"
+            )
             device = self._case.scene.device_with(last.address)
             if device and self._case.scene.querier_of(device, self._case.at_s, self._protocol) is None:
-                yield root_cause(f"the querier on {device} was {stopped_by(self._case, device)}")
+                yield root_cause(f"the querier on {device} was {describe_querier_change(self._case, device)}")
             return
-        yield from no_query_ever(self._case, self._switch)
+        yield from explain_never_queried(self._case, self._switch)
 
     def _mode_since(self) -> Iterator[str]:
         mode = self._tables.mode
         if mode is not None and mode.at_s > 0:
-            yield f"flooding started at {moment(mode.at_s)}"
+            yield f"flooding started at {format_time(mode.at_s)}"
 
     def _never_pruned(self) -> Finding:
         group = self._case.stream.group
@@ -330,14 +338,16 @@ class _PortRules:
         line = case.last_member_line(self._switch, self._port, alias)
         return why, self._since(line), self._setting("lookup")
 
-    def _entry_history(self, line: TableLine | None) -> Iterator[str]:
+    def _entry_history(self, line: TableUpdate | None) -> Iterator[str]:
         """Yield when the port became a member and, if the entry outlived its timeout, the active querier."""
         yield from self._since(line)
         lives_s, queries = self._config.membership_interval_s, self._case.queries(self._switch)
         if line is not None and lives_s and self._case.at_s - line.at_s > lives_s and queries:
             last = queries[-1]
             querier = f"{self._switch} itself" if last.sent else self._case.named(last.source)
-            yield f"queries from {querier} keep the entry refreshed, most recently at {moment(last.at_s)}"
+            yield (
+                f"queries from {querier} keep the entry refreshed, most recently at {format_time(last.at_s)}"
+            )
 
     def _source_excluded(self) -> Finding:
         case = self._case
@@ -363,7 +373,10 @@ class _PortRules:
         """Yield when the port's membership ended, if it had one, and why flooding continues."""
         line = self._case.last_member_line(self._switch, self._port)
         if line is not None and not line.present:
-            yield f"{self._place} stopped being a member port at {moment(line.at_s)}{in_brackets(line.cause)}"
+            yield (
+                f"{self._place} stopped being a member port at "
+                f"{format_time(line.at_s)}{in_brackets(line.cause)}"
+            )
         if self._config.flood_until is FloodUntil.ROUTER_PORT:
             yield f"{self._switch} floods unregistered groups until it learns a router port"
 
@@ -373,14 +386,16 @@ class _PortRules:
         If the port lost its router port status after its membership, the loss of that status is the cause.
         """
         case, switch, port = self._case, self._switch, self._port
-        if case.scene.hosts[case.receiver].forwards and not_wanted(case):
-            yield from no_router_port(case, switch, port)  # a transit router receives without joining
+        if case.scene.hosts[case.receiver].forwards and explain_not_wanted(case):
+            yield from explain_missing_router_port(
+                case, switch, port
+            )  # a transit router receives without joining
             return
         router, member = case.last_router_line(switch, port), case.last_member_line(switch, port)
         was_router = router is not None and not router.present
         latest = member is None or (router is not None and router.at_s > member.at_s)
-        if was_router and latest and not not_reported(case):
-            reasons = tuple(no_router_port(case, switch, port))
+        if was_router and latest and not explain_not_reported(case):
+            reasons = tuple(explain_missing_router_port(case, switch, port))
         else:
-            reasons = tuple(no_member(case, switch, port))
-        yield from reasons or no_router_port(case, switch, port)
+            reasons = tuple(explain_missing_member(case, switch, port))
+        yield from reasons or explain_missing_router_port(case, switch, port)

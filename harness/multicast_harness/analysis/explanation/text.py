@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from multicast_harness.analysis.explanation.model import Explanation, Hop, HopKind
 from multicast_harness.analysis.explanation.rules import in_brackets
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.phrases import format_time
 
 _MARKERS = {True: "ok", False: "STOP", None: "LOSS"}
 _NOT_REACHED = "--"
@@ -21,7 +21,7 @@ _INDENT = " " * 6
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Told:
+class FormattedHop:
     """A hop formatted for display. An empty ``place`` marks a placeholder for omitted hops."""
 
     sign: str
@@ -40,32 +40,32 @@ def lines(found: Explanation) -> tuple[str, ...]:
 def heading(found: Explanation) -> str:
     """Format the heading: ``n1 -> n3  239.192.1.1 at 300.0 s: not delivered``."""
     outcome = {True: "delivered", False: "not delivered", None: "delivery not observed"}[found.delivered]
-    return f"{found.sender} -> {found.receiver}  {found.group} at {moment(found.at_s)}: {outcome}"
+    return f"{found.sender} -> {found.receiver}  {found.group} at {format_time(found.at_s)}: {outcome}"
 
 
 def hop_lines(found: Explanation) -> tuple[str, ...]:
     """Render one line per hop, with one line per reason below the deciding hop."""
-    hops = told(found)
+    hops = format_hops(found)
     width = max(len(hop.place) for hop in hops)
     text: list[str] = []
     for hop in hops:
         text.append(f"{hop.sign:4}  {hop.place:{width}}  {hop.text}" if hop.place else f"...   {hop.text}")
         text.extend(f"{_INDENT}- {reason}" for reason in hop.reasons)
-    return (*text, *surprise(found))
+    return (*text, *contradiction_notes(found))
 
 
-def told(found: Explanation) -> tuple[Told, ...]:
+def format_hops(found: Explanation) -> tuple[FormattedHop, ...]:
     """Select and format the hops to display."""
     stop = found.stopped_at
-    hops: list[Told] = []
+    hops: list[FormattedHop] = []
     reached = True
     for hop in _shown(found.hops, stop):
         if isinstance(hop, int):
-            hops.append(Told(sign="", place="", text=f"{hop} more switches"))
+            hops.append(FormattedHop(sign="", place="", text=f"{hop} more switches"))
             continue
         decides = reached and (hop is stop or (stop in (None, found.hops[-1]) and hop.kind is HopKind.SWITCH))
         hops.append(
-            Told(
+            FormattedHop(
                 sign=_sign(hop, found) if reached else _NOT_REACHED,
                 place=_place(hop),
                 text=f"{hop.why}{in_brackets(hop.rule) if reached else ''}",
@@ -87,7 +87,7 @@ def _reasons(hop: Hop) -> Iterator[str]:
     yield from hop.because
 
 
-def surprise(found: Explanation) -> Iterator[str]:
+def contradiction_notes(found: Explanation) -> Iterator[str]:
     """Yield a note if the observed outcome contradicts the hops."""
     stop = found.stopped_at
     if found.delivered and stop is not None and stop.kind is not HopKind.RECEIVER:

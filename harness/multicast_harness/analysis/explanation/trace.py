@@ -10,14 +10,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from multicast_harness.analysis.explanation._reasons import root_causes, sentences, with_chassis_names
-from multicast_harness.analysis.explanation.bonds import carries_since
+from multicast_harness.analysis.explanation.bonds import describe_active_interface
 from multicast_harness.analysis.explanation.hosts import receiver_hop, sender_hop
 from multicast_harness.analysis.explanation.model import Explanation, Hop, HopKind
-from multicast_harness.analysis.explanation.network_state import Cable, Scene, end_words
-from multicast_harness.analysis.explanation.receiver_groups import not_wanted
+from multicast_harness.analysis.explanation.network_state import DirectedLink, NetworkState, format_end
+from multicast_harness.analysis.explanation.receiver_groups import explain_not_wanted
 from multicast_harness.analysis.explanation.routed_path import networks, router_hop
-from multicast_harness.analysis.explanation.storms import dropped_in_a_storm
-from multicast_harness.analysis.explanation.subject import Assumed, Case, trouble
+from multicast_harness.analysis.explanation.storms import explain_storm_control
+from multicast_harness.analysis.explanation.subject import BridgeAssumption, TracedDatagram, link_effect
 from multicast_harness.analysis.explanation.switches import switch_hop
 from multicast_harness.analysis.explanation.vxlans import vxlan_hop, vxlan_of
 from multicast_harness.analysis.observations.history import History
@@ -36,13 +36,15 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
 
     Raises KeyError if a host is not in the plan.
     """
-    scene = Scene(history)
+    scene = NetworkState(history)
     number = _number(history, stream, at_s)
     due_s = max(stream.sent_at(number), 0.0) if number >= 0 else at_s
-    case = Case(scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between)
+    case = TracedDatagram(
+        scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between
+    )
     delivered = _delivered(case, number)
     hops = _hops(case, number, delivered)
-    member = stream.cast is Cast.UNICAST or not not_wanted(case)
+    member = stream.cast is Cast.UNICAST or not explain_not_wanted(case)
     if delivered is not None and delivered is not _reaches(hops, receiver_too=member):
         for like in _alternatives(case):
             other = _hops(like, number, delivered)
@@ -61,16 +63,16 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
     )
 
 
-def _alternatives(case: Case) -> Iterator[Case]:
+def _alternatives(case: TracedDatagram) -> Iterator[TracedDatagram]:
     """Yield variants of the case with slightly shifted times or other assumptions about native bridges."""
     for shift_s in (case.scene.history.guard_s, -case.scene.history.guard_s):
         yield replace(case, at_s=case.at_s + shift_s)
-    if any(case.is_genuine(switch) for switch in case.scene.switches):
-        yield replace(case, assumed=Assumed.FLOODS)
-        yield replace(case, assumed=Assumed.PRUNES)
+    if any(case.is_native(switch) for switch in case.scene.switches):
+        yield replace(case, assumed=BridgeAssumption.FLOODS)
+        yield replace(case, assumed=BridgeAssumption.PRUNES)
 
 
-def _unicast(case: Case) -> Address:
+def _unicast(case: TracedDatagram) -> Address:
     return case.scene.hosts[case.receiver].unicast_for(case.stream.group)
 
 
@@ -83,7 +85,7 @@ def _number(history: History, stream: PlanStream, at_s: float) -> int:
     return min(number, most - 1)
 
 
-def _delivered(case: Case, number: int) -> bool | None:
+def _delivered(case: TracedDatagram, number: int) -> bool | None:
     """Return whether the datagram reached the receiver's socket or interface, or None if not observed."""
     history, stream = case.scene.history, case.stream
     if number < 0 or case.sender not in stream.senders:
@@ -105,17 +107,17 @@ def _reaches(hops: tuple[Hop, ...], *, receiver_too: bool = False) -> bool:
     return all(hop.passes is not False for hop in hops if receiver_too or hop.kind is not HopKind.RECEIVER)
 
 
-def _hops(case: Case, number: int, delivered: bool | None) -> tuple[Hop, ...]:
+def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Hop, ...]:
     hops = [sender_hop(case, number)]
     hops += hops_between(case)
     reached = _reaches(tuple(hops))
     unicast = case.stream.cast is Cast.UNICAST
-    unwanted = "" if unicast else not_wanted(case)
+    unwanted = "" if unicast else explain_not_wanted(case)
     hops.append(receiver_hop(networks(case)[-1][0], unwanted=unwanted, reached=reached, delivered=delivered))
     return tuple(hops)
 
 
-def hops_between(case: Case) -> Iterator[Hop]:
+def hops_between(case: TracedDatagram) -> Iterator[Hop]:
     """Yield the hops between the sender's and the receiver's interfaces, including any routers."""
     for within, crossing in networks(case):
         yield from _hops_in_network(within)
@@ -123,7 +125,7 @@ def hops_between(case: Case) -> Iterator[Hop]:
             yield router_hop(within, crossing)
 
 
-def _hops_in_network(case: Case) -> Iterator[Hop]:
+def _hops_in_network(case: TracedDatagram) -> Iterator[Hop]:
     """Yield the hops within one network, up to the receiver's interface or the next router."""
     cables = case.path_between()
     if not cables:
@@ -134,17 +136,17 @@ def _hops_in_network(case: Case) -> Iterator[Hop]:
             yield _switch(case, cable.far, cables[index + 1].near.port)
 
 
-def _switch(case: Case, came_in: End, port: str) -> Hop:
+def _switch(case: TracedDatagram, came_in: End, port: str) -> Hop:
     switch = came_in.device
     if case.scene.switches[switch].is_bond:
         cable = came_in.port if port == HOST_PORT else port
-        why = carries_since(switch, cable, case.scene.until(case.at_s))
+        why = describe_active_interface(switch, cable, case.scene.until(case.at_s))
         return Hop(kind=HopKind.CABLE, device=switch, port=port, passes=True, why=why)
     if (vxlan := vxlan_of(case, switch)) is not None:
         return vxlan_hop(case, vxlan, came_in.port, port)
     if case.stream.cast is Cast.MULTICAST:
         hop = switch_hop(case, switch, port)
-        storm = dropped_in_a_storm(case, came_in) if hop.passes else ""
+        storm = explain_storm_control(case, came_in) if hop.passes else ""
         if storm:
             return replace(
                 hop, passes=None, why=str(storm), because=(), rule="", cause=root_causes(case.scene, [storm])
@@ -156,15 +158,15 @@ def _switch(case: Case, came_in: End, port: str) -> Hop:
     )
 
 
-def _cable_hop(case: Case, cable: Cable) -> Hop:
-    passes, why = trouble(case, cable, case.frames)
+def _cable_hop(case: TracedDatagram, cable: DirectedLink) -> Hop:
+    passes, why = link_effect(case, cable, case.frames)
     if passes is not False:
         for end in (cable.near, cable.far):
             mtu = case.scene.mtu(end)
             if case.packet > mtu + _TAG:
                 passes = False
                 why = (
-                    f"the packet of {case.packet} bytes exceeds the MTU of {mtu} on {end_words(end)} and is "
+                    f"the packet of {case.packet} bytes exceeds the MTU of {mtu} on {format_end(end)} and is "
                     "silently dropped"
                 )
                 break
@@ -178,7 +180,7 @@ def _cable_hop(case: Case, cable: Cable) -> Hop:
     )
 
 
-def _no_path_hop(case: Case) -> Hop:
+def _no_path_hop(case: TracedDatagram) -> Hop:
     """Return the hop for hosts in unconnected networks, which may be two VLANs of one physical network."""
     scene = case.scene
     here, there = scene.hosts[case.sender].switch, scene.hosts[case.receiver].switch
@@ -210,7 +212,7 @@ def _why_unconnected(plan: Plan, here: str, there: str) -> Iterator[str]:
         yield f"the trunks of {near.chassis} and {far.chassis} carry only {listed}, not VLAN {near.vlan}"
 
 
-def _summary(case: Case, hops: tuple[Hop, ...], delivered: bool | None) -> str:
+def _summary(case: TracedDatagram, hops: tuple[Hop, ...], delivered: bool | None) -> str:
     """State the cause of the observed outcome in complete sentences."""
     stop = next((hop for hop in hops if hop.passes is False), None)
     if delivered:

@@ -10,12 +10,12 @@ from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import root_cause
-from multicast_harness.analysis.explanation.subject import Case
+from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 
 
-def unread_reports(case: Case, switch: str, port: str) -> Iterator[str]:
+def explain_unsupported_reports(case: TracedDatagram, switch: str, port: str) -> Iterator[str]:
     """Explain why a switch cannot parse the reports received at a port. Yield nothing if it can."""
     config, reports = case.behaviour(switch), case.messages_at(switch, port, "report")
     if config is None or not reports or not (spoken := _too_new(config, reports[-1].what)):
@@ -34,11 +34,11 @@ def unread_reports(case: Case, switch: str, port: str) -> Iterator[str]:
         return
     last = queries[-1]
     device = switch if last.sent else case.scene.device_with(last.source)
-    if device and (unsupported := unread_queries(case, switch, device)):
+    if device and (unsupported := describe_unsupported_queries(case, switch, device)):
         yield root_cause(f"{unsupported}, and hosts answer in the same version")
 
 
-def unread_queries(case: Case, switch: str, device: str) -> str:
+def describe_unsupported_queries(case: TracedDatagram, switch: str, device: str) -> str:
     """Describe a device's query version if the switch does not support it.
 
     Otherwise return an empty string.
@@ -60,7 +60,7 @@ def _named(config: SnoopingConfig, version: int) -> str:
     return f"{config.dialect.name}v{version}"
 
 
-def _rule(case: Case, switch: str, config: SnoopingConfig) -> str:
+def _rule(case: TracedDatagram, switch: str, config: SnoopingConfig) -> str:
     section = rules.UNKNOWN_MESSAGES[case.protocol]
     if config.dialect is Dialect.MLD:
         return section

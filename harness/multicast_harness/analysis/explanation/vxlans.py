@@ -9,18 +9,18 @@ from dataclasses import replace
 
 from multicast_harness.analysis.explanation._reasons import root_cause, sentences
 from multicast_harness.analysis.explanation.model import Hop, HopKind
-from multicast_harness.analysis.explanation.subject import Case
+from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.plan.types.model import Cast, PlanVxlan
 
 _BY_GROUP = "RFC 7348 section 4.2"
 
 
-def vxlan_of(case: Case, switch: str) -> PlanVxlan | None:
+def vxlan_of(case: TracedDatagram, switch: str) -> PlanVxlan | None:
     """Return the VXLAN that a switch in the plan represents, or None for an ordinary switch."""
     return next((vxlan for vxlan in case.scene.plan.vxlans if vxlan.name == switch), None)
 
 
-def vxlan_hop(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
+def vxlan_hop(case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
     """Return the hop for a datagram that crosses the VXLAN between two ports."""
     to_many = case.stream.cast is Cast.MULTICAST
     sender, receiver = vxlan.hosts[came_in], vxlan.hosts[port]
@@ -50,7 +50,7 @@ def vxlan_hop(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
     )
 
 
-def lost_on_vxlan(case: Case, switch: str, came_in: str, port: str) -> tuple[str, ...]:
+def lost_on_vxlan(case: TracedDatagram, switch: str, came_in: str, port: str) -> tuple[str, ...]:
     """Return the reasons why a VXLAN loses reports and queries between two ports. Empty if it does not."""
     vxlan = vxlan_of(case, switch)
     stop = None if vxlan is None else _underlay_drop(case, vxlan, came_in, port, to_many=True)
@@ -65,7 +65,7 @@ def lost_on_vxlan(case: Case, switch: str, came_in: str, port: str) -> tuple[str
     return (root_cause(text, statement=statement, includes_effect=True), *_underlay_reasons(stop))
 
 
-def _know_each_other(case: Case, vxlan: PlanVxlan, came_in: str, port: str) -> bool:
+def _know_each_other(case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str) -> bool:
     """Return whether the VXLAN's group passes either way between two hypervisors, at the start or now."""
     return any(
         _underlay_drop(replace(case, at_s=at_s), vxlan, near, other, to_many=True) is None
@@ -79,7 +79,9 @@ def _underlay_reasons(stop: Hop) -> tuple[str, ...]:
     return (stop.why if has_subject else f"{stop.device} {stop.why}", *stop.because)
 
 
-def _underlay_drop(case: Case, vxlan: PlanVxlan, came_in: str, port: str, *, to_many: bool) -> Hop | None:
+def _underlay_drop(
+    case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str, *, to_many: bool
+) -> Hop | None:
     """Return the first underlay hop that does not reliably pass the outer packet, or None."""
     stream = case.scene.plan.stream(vxlan.stream)
     if not to_many:

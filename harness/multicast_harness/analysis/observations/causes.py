@@ -65,19 +65,19 @@ _PLACEHOLDERS = {
 _CACHE_SIZE = 4096
 
 
-def sentence(cause: Cause) -> str:
+def format_cause(cause: Cause) -> str:
     """Format a cause, for example ``report from 10.77.0.3``. Return an empty string if there is no cause."""
     return fill_template(_DISPLAY_SENTENCES[cause.kind], cause)
 
 
 def after_colon(cause: Cause) -> str:
     """Format a cause as a suffix, ``: port p2 down``. Return an empty string if it gives no reason."""
-    return f": {sentence(cause)}" if _has_reason(cause) else ""
+    return f": {format_cause(cause)}" if _has_reason(cause) else ""
 
 
 def in_brackets(cause: Cause) -> str:
     """Format a cause in parentheses, `` (port p2 down)``. Return an empty string if it gives no reason."""
-    return f" ({sentence(cause)})" if _has_reason(cause) else ""
+    return f" ({format_cause(cause)})" if _has_reason(cause) else ""
 
 
 def _has_reason(cause: Cause) -> bool:
@@ -85,7 +85,7 @@ def _has_reason(cause: Cause) -> bool:
 
 
 @lru_cache(_CACHE_SIZE)
-def cause_of(text: str) -> Cause:
+def parse_cause(text: str) -> Cause:
     """Parse a cause from its stored or displayed sentence.
 
     An unrecognised sentence is preserved in a cause of kind UNKNOWN.

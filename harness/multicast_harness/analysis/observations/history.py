@@ -13,12 +13,11 @@ from dataclasses import dataclass, field
 from multicast_harness.analysis.observations.cluster_log import ClusterLog
 from multicast_harness.analysis.observations.membership import MembershipLog
 from multicast_harness.analysis.observations.model import (
-    HELD_IN_VIRTUAL_TIME_S,
-    Acted,
+    VIRTUAL_TIME_BUFFER_S,
     Arrived,
     Ended,
+    HostDisturbance,
     Igmp,
-    Impaired,
     Membership,
     Mode,
     Phase,
@@ -27,15 +26,16 @@ from multicast_harness.analysis.observations.model import (
     Remark,
     Sent,
     Started,
-    TableLine,
+    StepExecuted,
+    TableUpdate,
     ToolRecord,
 )
 from multicast_harness.analysis.observations.probe_log import ToolLog
 from multicast_harness.analysis.observations.schedule import first_due, near
-from multicast_harness.analysis.observations.spans import Spans, normal
+from multicast_harness.analysis.observations.spans import Spans, normalise
 from multicast_harness.analysis.observations.switch_log import SwitchLog
 from multicast_harness.plan.types.model import Cast, Plan, PlanStream
-from multicast_harness.plan.workloads.probe_replies import answers_of, by_unicast
+from multicast_harness.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
 
 GUARD_REAL_S = 0.001
 """Events this close in real time have no defined order, because frames take this long to cross the lab."""
@@ -77,11 +77,11 @@ class History:
         self.ended: Ended | None = None
         self.queries: dict[str, list[Queried]] = {}
         """Queries by receiving host."""
-        self.steps: tuple[Acted, ...] = ()
-        self.impairments: tuple[Impaired, ...] = ()
+        self.steps: tuple[StepExecuted, ...] = ()
+        self.impairments: tuple[HostDisturbance, ...] = ()
         self.strays = 0
         """The number of datagrams that match no stream of the plan."""
-        streams = (*plan.streams, *answers_of(plan))
+        streams = (*plan.streams, *all_reply_streams(plan))
         self._streams = {stream.number: stream for stream in streams}
         self._flows = {
             (stream.number, sender): Flow(count=first_due(stream, min(stream.stop_s, plan.duration_s)))
@@ -95,9 +95,9 @@ class History:
     def _read(self, records: Iterable[Record]) -> None:
         sent: dict[tuple[int, str], list[Sent]] = {}
         members: list[Membership] = []
-        switch_events: list[TableLine | Mode | Igmp] = []
-        steps: list[Acted] = []
-        impairments: list[Impaired] = []
+        switch_events: list[TableUpdate | Mode | Igmp] = []
+        steps: list[StepExecuted] = []
+        impairments: list[HostDisturbance] = []
         tools: list[ToolRecord] = []
         last_s = 0.0
         for record in records:
@@ -108,13 +108,13 @@ class History:
                     sent.setdefault((record.stream, record.sender), []).append(record)
                 case Queried():
                     self.queries.setdefault(record.host, []).append(record)
-                case TableLine() | Mode() | Igmp():
+                case TableUpdate() | Mode() | Igmp():
                     switch_events.append(record)
                 case Membership():
                     members.append(record)
-                case Acted():
+                case StepExecuted():
                     steps.append(record)
-                case Impaired():
+                case HostDisturbance():
                     impairments.append(record)
                 case Started() | Ended():
                     self._take_frame(record)
@@ -164,7 +164,7 @@ class History:
             if flow is None:
                 self.strays += sum(record.count for record in records)
                 continue
-            flow.sent = normal(
+            flow.sent = normalise(
                 (record.first, record.first + record.count) for record in records if not record.error
             )
             flow.refused = tuple(
@@ -179,13 +179,13 @@ class History:
         for (tool, host, peer), numbers in self.tools.all_requests():
             spans = [(first - 1, end - 1) for first, end in numbers]
             to_group = (tool, host if tool in self._asking_groups else peer)
-            for key in (to_group, (by_unicast(tool), peer), (by_unicast(tool), host)):
+            for key in (to_group, (unicast_stream_number(tool), peer), (unicast_stream_number(tool), host)):
                 sent.setdefault(key, []).extend(spans)
         for key, spans in sent.items():
             if (flow := self._flows.get(key)) is not None:
-                flow.sent = normal((first, min(end, flow.count)) for first, end in spans)
-        for (tool, host, cast, peer), replies in self.tools.all_heard():
-            number = by_unicast(tool) if cast == Cast.UNICAST.value else tool
+                flow.sent = normalise((first, min(end, flow.count)) for first, end in spans)
+        for (tool, host, cast, peer), replies in self.tools.all_replies():
+            number = unicast_stream_number(tool) if cast == Cast.UNICAST.value else tool
             flow = self._flows.get((number, peer))
             if flow is not None:
                 row = flow.heard.setdefault(host, bytearray(flow.count))
@@ -197,11 +197,11 @@ class History:
             near(stream, step.at_s - self.guard_s, step.at_s + step.late_s + self.guard_s)
             for step in self.steps
         )
-        return normal(span for found in spans for span in found)
+        return normalise(span for found in spans for span in found)
 
     def answers(self, tool: int, cast: Cast) -> PlanStream | None:
         """Return the stream that represents a tool's multicast or unicast replies, or None if it has none."""
-        return self._streams.get(tool if cast is Cast.MULTICAST else by_unicast(tool))
+        return self._streams.get(tool if cast is Cast.MULTICAST else unicast_stream_number(tool))
 
     def flow(self, stream: int, sender: str) -> Flow:
         """Return the delivery results for a sender.
@@ -231,9 +231,9 @@ class History:
     def _held_s(self) -> float:
         """The extra reporting delay of a lab in virtual time, which loses pending reports if interrupted."""
         virtual = self.started is not None and self.started.backend.partition(":")[0] == "virtual"
-        return HELD_IN_VIRTUAL_TIME_S if virtual else 0.0
+        return VIRTUAL_TIME_BUFFER_S if virtual else 0.0
 
-    def impaired_until(self, at_s: float) -> tuple[Impaired, ...]:
+    def impaired_until(self, at_s: float) -> tuple[HostDisturbance, ...]:
         """Return the test host's drops and delays up to ``at_s``, allowing for the reporting delay."""
         told_s = at_s + REPORTED_EVERY_REAL_S * self.plan.speed + self._held_s
         return tuple(record for record in self.impairments if record.at_s <= told_s)

@@ -15,7 +15,7 @@ from collections.abc import Iterable
 
 from multicast_harness.analysis.observations.model import Membership
 from multicast_harness.analysis.observations.schedule import due, near
-from multicast_harness.analysis.observations.spans import Spans, normal
+from multicast_harness.analysis.observations.spans import Spans, normalise
 from multicast_harness.plan.types.model import Action, ActionKind, Cast, Plan, PlanStream
 
 _CHANGES = (ActionKind.JOIN, ActionKind.LEAVE)
@@ -64,8 +64,8 @@ class MembershipLog:
         if member:
             intervals.append((since_s, math.inf))
         self._intervals[key] = tuple(intervals)
-        self._changing[key] = normal(changing)
-        self._spans[key] = normal(span for start, end in intervals for span in _due_in(stream, start, end))
+        self._changing[key] = normalise(changing)
+        self._spans[key] = normalise(span for start, end in intervals for span in _due_in(stream, start, end))
 
     def _wanted_s(self, change: Membership) -> float:
         """Return the scheduled time of a change, which may have been carried out late."""

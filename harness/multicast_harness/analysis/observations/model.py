@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from multicast_harness.net.protocols.causes import NO_CAUSE, Cause
 
-HELD_IN_VIRTUAL_TIME_S = 30.0
+VIRTUAL_TIME_BUFFER_S = 30.0
 """How long a lab in virtual time buffers arrivals and losses. Each report costs many system calls."""
 
 
@@ -125,7 +125,7 @@ class Queried:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TableLine:
+class TableUpdate:
     """An entry was added to or removed from a switch's "member", "router-port" or "querier" table.
 
     ``filter`` is a member's source filter, such as "include 10.77.0.3" or "exclude 10.77.0.3", and is empty
@@ -158,7 +158,7 @@ class Mode:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Acted:
+class StepExecuted:
     """A timeline step was carried out, ``late_s`` behind schedule.
 
     ``devices`` lists the affected switches and hosts. If it is empty, any device may be affected.
@@ -172,7 +172,7 @@ class Acted:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Impaired:
+class HostDisturbance:
     """A drop or delay caused by the test host rather than by the scenario.
 
     ``what`` is "backlog" (the kernel's per-CPU queue dropped ``count`` frames), "socket" (a receive buffer of
@@ -204,7 +204,7 @@ class ToolRecord:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ToolAsked(ToolRecord):
+class ToolRequests(ToolRecord):
     """A probe tool sent ``count`` requests to ``peer``, numbered from ``first``, the last at ``at_s``."""
 
     peer: str
@@ -213,7 +213,7 @@ class ToolAsked(ToolRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ToolAnswered(ToolRecord):
+class ToolReplies(ToolRecord):
     """A probe tool on ``host`` received and counted ``count`` consecutive replies from ``peer``.
 
     ``at_s`` and ``sequence`` refer to the first reply, and ``last_s`` is the arrival time of the last.
@@ -232,7 +232,7 @@ class ToolAnswered(ToolRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ToolFigures(ToolRecord):
+class ToolStatistics(ToolRecord):
     """A probe tool's final statistics for one peer and cast.
 
     Round-trip times are in seconds on the tool's clock. ``first`` is the sequence number of the first reply.
@@ -252,7 +252,7 @@ class ToolFigures(ToolRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ToolSaid(ToolRecord):
+class ToolOutputLine(ToolRecord):
     """A line that a probe tool wrote, to standard error if ``error``."""
 
     text: str
@@ -303,10 +303,10 @@ Record = (
     | Membership
     | Igmp
     | Queried
-    | TableLine
+    | TableUpdate
     | Mode
-    | Acted
-    | Impaired
+    | StepExecuted
+    | HostDisturbance
     | Remark
     | ToolRecord
     | Ended

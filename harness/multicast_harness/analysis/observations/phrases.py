@@ -5,8 +5,8 @@ Times are seconds of scenario time, shown with one to three decimal places.
 
 from __future__ import annotations
 
-from multicast_harness.analysis.observations.causes import in_brackets, sentence
-from multicast_harness.analysis.observations.model import Mode, TableLine
+from multicast_harness.analysis.observations.causes import format_cause, in_brackets
+from multicast_harness.analysis.observations.model import Mode, TableUpdate
 
 _UNREGISTERED = {
     "flood": "unregistered groups are flooded",
@@ -15,7 +15,7 @@ _UNREGISTERED = {
 }
 
 
-def moment(at_s: float) -> str:
+def format_time(at_s: float) -> str:
     """Format a time: ``25.0 s``, ``0.125 s``."""
     whole, _, decimals = f"{at_s:.3f}".partition(".")
     return f"{whole}.{decimals[0]}{decimals[1:].rstrip('0')} s"
@@ -34,18 +34,20 @@ def names(found: tuple[str, ...], most: int = 8) -> str:
     return " ".join(found) if rest <= 0 else f"{' '.join(found[:most])} and {rest} more"
 
 
-def change(line: TableLine | Mode) -> str:
+def change(line: TableUpdate | Mode) -> str:
     """Format a table change: ``20.1 s sw1: p2 is no longer a member port for 239.192.0.1 (...)``."""
-    return f"{moment(line.at_s)} {line.switch}: {what_changed(line)}"
+    return f"{format_time(line.at_s)} {line.switch}: {describe_change(line)}"
 
 
-def what_changed(line: TableLine | Mode) -> str:
+def describe_change(line: TableUpdate | Mode) -> str:
     """Format a table change like ``change``, but without the time and the switch name."""
-    description = _line(line) if isinstance(line, TableLine) else _mode(line)
-    return description if sentence(line.cause) in description else f"{description}{in_brackets(line.cause)}"
+    description = _line(line) if isinstance(line, TableUpdate) else _mode(line)
+    return (
+        description if format_cause(line.cause) in description else f"{description}{in_brackets(line.cause)}"
+    )
 
 
-def _line(line: TableLine) -> str:
+def _line(line: TableUpdate) -> str:
     match line.table:
         case "member" if not line.port:
             state = "is now" if line.present else "is no longer"

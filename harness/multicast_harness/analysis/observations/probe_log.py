@@ -6,13 +6,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from multicast_harness.analysis.observations.model import (
-    ToolAnswered,
-    ToolAsked,
     ToolEnded,
-    ToolFigures,
     ToolRecord,
+    ToolReplies,
+    ToolRequests,
+    ToolStatistics,
 )
-from multicast_harness.analysis.observations.spans import Spans, normal, size
+from multicast_harness.analysis.observations.spans import Spans, normalise, size
 
 Key = tuple[int, str, str]
 """Tool, host, peer."""
@@ -27,7 +27,7 @@ class PeerAnswers:
     reply.
     """
 
-    figures: ToolFigures | None = None
+    figures: ToolStatistics | None = None
     answers: Spans = ()
     duplicates: int = 0
     first_s: float | None = None
@@ -36,7 +36,7 @@ class PeerAnswers:
     sizes: set[int] = field(default_factory=set)
     _runs: list[tuple[int, int]] = field(default_factory=list)
 
-    def add(self, record: ToolAnswered) -> None:
+    def add(self, record: ToolReplies) -> None:
         """Add the replies in a record."""
         if record.duplicate:
             self.duplicates += record.count
@@ -50,7 +50,7 @@ class PeerAnswers:
 
     def close(self) -> None:
         """Sort and merge the ranges of replies. Call this after all records have been added."""
-        self.answers = normal(self._runs)
+        self.answers = normalise(self._runs)
 
     @property
     def received(self) -> int:
@@ -89,11 +89,11 @@ class ToolLog:
 
     def _take(self, record: ToolRecord) -> None:
         match record:
-            case ToolAnswered():
+            case ToolReplies():
                 self._of(record.tool, record.host, record.cast, record.peer).add(record)
-            case ToolFigures():
+            case ToolStatistics():
                 self._of(record.tool, record.host, record.cast, record.peer).figures = record
-            case ToolAsked():
+            case ToolRequests():
                 key = (record.tool, record.host, record.peer)
                 self._requests.setdefault(key, []).append((record.first, record.first + record.count))
             case ToolEnded():
@@ -110,14 +110,14 @@ class ToolLog:
 
     def requests(self, tool: int, host: str, peer: str) -> Spans:
         """Return the requests that a host sent to a peer, as spans of sequence numbers starting at 1."""
-        return normal(self._requests.get((tool, host, peer), ()))
+        return normalise(self._requests.get((tool, host, peer), ()))
 
     def all_requests(self) -> Iterable[tuple[Key, Spans]]:
         """Yield the sequence numbers of all requests, keyed by tool, host and peer."""
         for key, runs in self._requests.items():
-            yield key, normal(runs)
+            yield key, normalise(runs)
 
-    def all_heard(self) -> Iterable[tuple[tuple[int, str, str, str], PeerAnswers]]:
+    def all_replies(self) -> Iterable[tuple[tuple[int, str, str, str], PeerAnswers]]:
         """Yield all received replies, keyed by tool, host, cast and peer."""
         for (tool, host, cast), peers in self._heard.items():
             for peer, replies in peers.items():

@@ -18,15 +18,14 @@ from types import TracebackType
 from typing import Any, Self
 
 from multicast_harness.analysis.observations._stored_causes import stored_sentence
-from multicast_harness.analysis.observations.causes import cause_of
+from multicast_harness.analysis.observations.causes import parse_cause
 from multicast_harness.analysis.observations.model import (
-    Acted,
     Arrived,
     ClusterFormed,
     ClusterLost,
     Ended,
+    HostDisturbance,
     Igmp,
-    Impaired,
     Membership,
     Mode,
     Phase,
@@ -35,14 +34,15 @@ from multicast_harness.analysis.observations.model import (
     Remark,
     Sent,
     Started,
-    TableLine,
-    ToolAnswered,
-    ToolAsked,
+    StepExecuted,
+    TableUpdate,
     ToolEnded,
-    ToolFigures,
-    ToolSaid,
+    ToolOutputLine,
+    ToolReplies,
+    ToolRequests,
+    ToolStatistics,
 )
-from multicast_harness.errors import Problem, ScenarioError, unwritten
+from multicast_harness.errors import Problem, ScenarioError, write_error
 from multicast_harness.net.protocols.causes import Cause
 
 KINDS: dict[str, type[Record]] = {
@@ -53,15 +53,15 @@ KINDS: dict[str, type[Record]] = {
     "membership": Membership,
     "igmp": Igmp,
     "queried": Queried,
-    "table": TableLine,
+    "table": TableUpdate,
     "mode": Mode,
-    "acted": Acted,
-    "impaired": Impaired,
+    "acted": StepExecuted,
+    "impaired": HostDisturbance,
     "remark": Remark,
-    "tool-asked": ToolAsked,
-    "tool-answered": ToolAnswered,
-    "tool-figures": ToolFigures,
-    "tool-said": ToolSaid,
+    "tool-asked": ToolRequests,
+    "tool-answered": ToolReplies,
+    "tool-figures": ToolStatistics,
+    "tool-said": ToolOutputLine,
     "tool-ended": ToolEnded,
     "cluster-formed": ClusterFormed,
     "cluster-lost": ClusterLost,
@@ -101,7 +101,7 @@ class Recorder:
         try:
             self._file: int | None = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | _BINARY, 0o644)
         except OSError as error:
-            raise unwritten(self._path, error) from error
+            raise write_error(self._path, error) from error
 
     def write(self, record: Record) -> None:
         """Append one record."""
@@ -127,7 +127,7 @@ class Recorder:
             while data:
                 data = data[os.write(self._file, data) :]
         except OSError as error:
-            raise unwritten(self._path, error) from error
+            raise write_error(self._path, error) from error
 
     def close(self) -> None:
         """Flush and close the file. Calling this again has no effect."""
@@ -254,7 +254,7 @@ _text = _exactly(str)
 
 
 def _cause(value: Any) -> Cause:
-    return cause_of(_text(value))
+    return parse_cause(_text(value))
 
 
 _TYPE_NAMES: dict[type, str] = {str: "a string", int: "an integer", bool: "true or false"}

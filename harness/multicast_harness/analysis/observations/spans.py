@@ -12,7 +12,7 @@ Spans = tuple[tuple[int, int], ...]
 """Half-open ranges, ascending and disjoint."""
 
 
-def normal(ranges: Iterable[tuple[int, int]]) -> Spans:
+def normalise(ranges: Iterable[tuple[int, int]]) -> Spans:
     """Normalise ranges: sort them, merge those that touch or overlap, and drop empty ranges."""
     found: list[tuple[int, int]] = []
     for start, end in sorted(ranges):

@@ -6,10 +6,10 @@ from bisect import bisect_right
 from collections.abc import Container, Iterable
 from dataclasses import dataclass, field
 
-from multicast_harness.analysis.observations.model import Igmp, Mode, TableLine
+from multicast_harness.analysis.observations.model import Igmp, Mode, TableUpdate
 from multicast_harness.plan.types.model import Plan
 
-Event = TableLine | Mode | Igmp
+Event = TableUpdate | Mode | Igmp
 """An entry in a switch's log."""
 
 
@@ -59,14 +59,14 @@ class SwitchLog:
         mode: Mode | None = None
         for event in self.until(switch, at_s):
             match event:
-                case TableLine(table="member", port=""):
+                case TableUpdate(table="member", port=""):
                     _note(deserted, event.group, event.present)
-                case TableLine(table="member"):
+                case TableUpdate(table="member"):
                     _note(members.setdefault(event.group, {}), event.port, event.present)
                     filters[event.group, event.port] = event.filter if event.present else ""
-                case TableLine(table="router-port") if event.protocol == protocol:
+                case TableUpdate(table="router-port") if event.protocol == protocol:
                     _note(routers, event.port, event.present)
-                case TableLine(table="querier") if event.protocol == protocol:
+                case TableUpdate(table="querier") if event.protocol == protocol:
                     _note(queriers, event.address, event.present)
                 case Mode() if event.protocol == protocol:
                     mode = event
@@ -81,18 +81,18 @@ class SwitchLog:
             mode=mode,
         )
 
-    def moments_of_change(self, switch: str, from_s: float, until_s: float) -> tuple[float, ...]:
+    def change_times(self, switch: str, from_s: float, until_s: float) -> tuple[float, ...]:
         """Return the times in [from_s, until_s] at which table entries were added or removed."""
-        moments = (event.at_s for event in self.until(switch, until_s) if isinstance(event, TableLine))
+        moments = (event.at_s for event in self.until(switch, until_s) if isinstance(event, TableUpdate))
         return tuple(dict.fromkeys(at_s for at_s in moments if at_s >= from_s))
 
-    def last_change(self, switch: str, at_s: float, protocols: Container[str]) -> TableLine | Mode | None:
+    def last_change(self, switch: str, at_s: float, protocols: Container[str]) -> TableUpdate | Mode | None:
         """Return the last table or mode change for the given protocols up to ``at_s``, or None.
 
         Events of the initial setup are ignored, unless they show that snooping was off from the start.
         """
         for event in reversed(self.until(switch, at_s)):
-            if not isinstance(event, TableLine | Mode) or event.protocol not in protocols:
+            if not isinstance(event, TableUpdate | Mode) or event.protocol not in protocols:
                 continue
             if event.at_s > 0 or (isinstance(event, Mode) and not event.snooping):
                 return event

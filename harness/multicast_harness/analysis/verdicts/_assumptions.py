@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import ClusterLost
 from multicast_harness.analysis.verdicts._vendor_defaults import Domain, Evaluated
-from multicast_harness.analysis.verdicts.host_load import last_moment_s
+from multicast_harness.analysis.verdicts.host_load import end_time_s
 from multicast_harness.assumptions import Assumption
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.totem.effects import Why
+from multicast_harness.net.protocols.totem.effects import GatherReason
 from multicast_harness.plan.types._conditional import AssumptionCondition, ConditionalAssumption
 from multicast_harness.plan.types.model import (
     ActionKind,
@@ -76,7 +76,7 @@ class Selector:
         from multicast_harness.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
         assert isinstance(tool, PlanCorosync)
-        until_s = last_moment_s(expectation)
+        until_s = end_time_s(expectation)
         if condition is AssumptionCondition.INCOMPLETE_START:
             return self._started_alone(tool, until_s)
         if tool.made is Made.SYSTEM and not is_predicted:
@@ -97,14 +97,14 @@ class Selector:
 
     def _lost_multicast(self, tool: PlanCorosync, expectation: Expectation) -> bool:
         """Return whether a complete ring broke, or a switch stopped forwarding its group."""
-        until_s = last_moment_s(expectation)
+        until_s = end_time_s(expectation)
         was_whole = False
         for record in self._history.clusters.records:
             if record.tool != tool.number or record.at_s > until_s:
                 continue
             if not isinstance(record, ClusterLost):
                 was_whole |= len(record.members) == len(tool.hosts)
-            elif was_whole and record.why == Why.FAILED_TO_RECEIVE.value:
+            elif was_whole and record.why == GatherReason.FAILED_TO_RECEIVE.value:
                 return True
         protocol = Dialect.of(tool.group).name.lower()
         return was_whole and self._domain(_evaluated(self._plan, expectation), protocol).withheld
@@ -117,7 +117,7 @@ def _tool_of(plan: Plan, expectation: Expectation) -> PlanTool | None:
 
 
 def _evaluated(plan: Plan, expectation: Expectation) -> Evaluated:
-    until_s = last_moment_s(expectation)
+    until_s = end_time_s(expectation)
     match expectation:
         case ExpectTables():
             hosts = {host.name: host.switch for host in plan.querying_hosts}

@@ -45,7 +45,7 @@ def _losses(traffic: str, hosts: str, pairs: Sequence[Pair]) -> str:
     """Describe the losses in terms that hold for all the pairs."""
     from_s = min(pair.stream.sent_at(pair.first_missing() or 0) for pair in pairs)
     until_s = max(pair.stream.sent_at(pair.last_missing() or 0) for pair in pairs)
-    when = phrases.window(from_s, until_s) if from_s < until_s else f"at {phrases.moment(from_s)}"
+    when = phrases.window(from_s, until_s) if from_s < until_s else f"at {phrases.format_time(from_s)}"
     patterns = {_pattern(pair) for pair in pairs}
     if patterns == {_Pattern.STOPS}:
         return f"{traffic} stops reaching {hosts} after {phrases.elapsed(from_s)}."
@@ -58,14 +58,16 @@ def _losses(traffic: str, hosts: str, pairs: Sequence[Pair]) -> str:
 
 
 def _starts_complete(pair: Pair) -> bool:
-    return pair.first_missing() != pair.first_judged()
+    return pair.first_missing() != pair.first_evaluated()
 
 
 def _pattern(pair: Pair) -> _Pattern:
     first_lost, last_lost = pair.first_missing() or 0, pair.last_missing() or 0
-    if pair.narrowed(first_lost, last_lost + 1).first_heard() is not None:
+    if pair.narrowed(first_lost, last_lost + 1).first_received() is not None:
         return _Pattern.INTERMITTENT
-    return _Pattern.STOPS if _starts_complete(pair) and last_lost == pair.last_judged() else _Pattern.OUTAGE
+    return (
+        _Pattern.STOPS if _starts_complete(pair) and last_lost == pair.last_evaluated() else _Pattern.OUTAGE
+    )
 
 
 def _traffic(selection: Selection, pairs: Sequence[Pair]) -> str:

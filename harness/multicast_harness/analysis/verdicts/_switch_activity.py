@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 
-from multicast_harness.analysis.observations.model import Mode, TableLine
+from multicast_harness.analysis.observations.model import Mode, TableUpdate
 from multicast_harness.analysis.observations.switch_log import Event
 from multicast_harness.net.protocols.causes import UNEXPLAINED, CauseKind
 
@@ -44,7 +44,7 @@ class _Replay:
         self._mode: Mode | None = None
         self._changed = set(groups)
 
-    def apply(self, event: TableLine | Mode) -> None:
+    def apply(self, event: TableUpdate | Mode) -> None:
         if isinstance(event, Mode):
             self._mode = event
         elif event.table == "member":
@@ -87,7 +87,7 @@ def replay(
     state = _Replay(groups, ports)
     now_s = max(from_s, 0.0)
     for event in events:
-        if isinstance(event, TableLine | Mode) and event.protocol == protocol:
+        if isinstance(event, TableUpdate | Mode) and event.protocol == protocol:
             if event.at_s > now_s:
                 state.observe()
                 now_s = event.at_s

@@ -16,7 +16,12 @@ from functools import cached_property
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.verdicts._paths import egress_ports, reachable_switches
 from multicast_harness.analysis.verdicts._switch_activity import Activity, replay
-from multicast_harness.net.protocols.dialect import Dialect, never_pruned, of_the_link, source_specific
+from multicast_harness.net.protocols.dialect import (
+    Dialect,
+    is_link_local_group,
+    never_pruned,
+    source_specific,
+)
 from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.net.protocols.snooping_config import RelayTo, SnoopingConfig
 from multicast_harness.net.wire.ethernet import multicast_mac
@@ -241,7 +246,7 @@ class _Switch:
 
     @cached_property
     def queriers(self) -> list[QuerierConfig]:
-        return [querier for config in self.configs if (querier := config.standing_querier())]
+        return [querier for config in self.configs if (querier := config.effective_querier())]
 
     @property
     def waited_visibly(self) -> bool:
@@ -367,7 +372,7 @@ _WHILE_SNOOPING: dict[str, _Rule] = {
     "lookup": lambda switch, domain: switch.on_path and (domain.shares_mac or domain.uses_sources),
     "source_filtering": lambda switch, domain: switch.on_path and domain.uses_sources,
     "any_source_in_ssm": lambda _, domain: any(map(source_specific, domain.groups)),
-    "floods_link_groups": lambda _, domain: any(map(of_the_link, domain.groups)),
+    "floods_link_groups": lambda _, domain: any(map(is_link_local_group, domain.groups)),
     "most_groups": _limits,
     "most_groups_per_port": _limits,
     "above_most_groups": _limits,

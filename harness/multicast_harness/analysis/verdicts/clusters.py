@@ -16,13 +16,13 @@ from multicast_harness.plan.workloads.corosync import PlanCorosync
 _STOPPED = "messages stopped arriving"
 
 
-def find_cluster(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
+def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
     """Check that the rings match the expectation.
 
     A match within ``slack_s`` of the expected time also passes.
     """
     cluster = _cluster(history, expectation)
-    at = f"{cluster.name} at {phrases.moment(expectation.at_s)}"
+    at = f"{cluster.name} at {phrases.format_time(expectation.at_s)}"
     expected = f"{at}: {'; '.join(_wanted(expectation, cluster))}"
     wrong = tuple(_differences(history, expectation, cluster, expectation.at_s))
     got = f"{at}: {'; '.join(wrong) or 'as expected'}"
@@ -54,7 +54,7 @@ def _conclusion(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, first: Violation | None
 ) -> str:
     """State how the cluster failed and, if known, when it started to lose messages."""
-    at = phrases.moment(expectation.at_s)
+    at = phrases.format_time(expectation.at_s)
     rings = (history.clusters.members(cluster.number, node, expectation.at_s) for node in cluster.hosts)
     is_split = expectation.whole and any(set(members) != set(cluster.hosts) for members in rings)
     state = f"is split at {at}" if is_split else f"is not in the expected state at {at}"
@@ -150,7 +150,7 @@ def _wanted(expectation: ExpectCluster, cluster: PlanCorosync) -> Iterator[str]:
         yield f"quorate: {phrases.names(expectation.quorate)}"
     if expectation.new_rings is not None:
         number = phrases.number_bounds(*expectation.new_rings)
-        yield f"{number} new rings since {phrases.moment(expectation.since_s)}"
+        yield f"{number} new rings since {phrases.format_time(expectation.since_s)}"
 
 
 def _differences(
@@ -172,7 +172,7 @@ def _differences(
     if expectation.new_rings is not None:
         count = len(_changes(history, cluster, expectation.since_s, at_s))
         if not expectation.new_rings[0] <= count <= expectation.new_rings[1]:
-            yield f"{phrases.count(count, 'new ring')} since {phrases.moment(expectation.since_s)}"
+            yield f"{phrases.count(count, 'new ring')} since {phrases.format_time(expectation.since_s)}"
 
 
 def _changes(history: History, cluster: PlanCorosync, from_s: float, until_s: float) -> tuple[float, ...]:

@@ -11,9 +11,9 @@ from multicast_harness.analysis.verdicts.finding import (
     Finding,
     Violation,
     compose,
+    describe_unevaluated_hosts,
+    finding_without_data,
     rejected_by_kernel,
-    unanswerable,
-    unjudged,
 )
 from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.analysis.verdicts.pairs import Pair, Selection, select
@@ -23,13 +23,13 @@ _ROUNDING = 1e-9
 LOST, ARRIVED = "lost", "delivered"
 
 
-def find_delivery(history: History, expectation: ExpectDelivery) -> Finding:
+def evaluate_delivery(history: History, expectation: ExpectDelivery) -> Finding:
     """Check that the loss ratio of every pair is within the expected bounds."""
     least, most = expectation.loss_at_least, expectation.loss_at_most
     subject = expectation.subject
     expected = f"{_wanted(least, most)} {phrases.window(subject.from_s, subject.until_s)}"
     selection = select(history, subject)
-    if nothing := unanswerable(selection, subject, expected, demands=most < 1):
+    if nothing := finding_without_data(selection, subject, expected, demands=most < 1):
         return nothing
     losses = [(pair, pair.missing()) for pair in selection.pairs]
     violations = []
@@ -45,7 +45,7 @@ def find_delivery(history: History, expectation: ExpectDelivery) -> Finding:
         expected=expected,
         got=_got(least, losses, violations),
         rests_on_absence=least > 0,
-        unjudged=unjudged(selection, subject, demands=most < 1),
+        unjudged=describe_unevaluated_hosts(selection, subject, demands=most < 1),
     )
 
 
@@ -56,7 +56,7 @@ def lost(pair: Pair) -> Violation:
 
 def arrived(pair: Pair) -> Violation:
     """Return a violation for the first datagram that was delivered to the pair's receiver."""
-    return Violation(pair=pair, number=pair.first_heard() or 0, arrived=True, what=ARRIVED)
+    return Violation(pair=pair, number=pair.first_received() or 0, arrived=True, what=ARRIVED)
 
 
 def _wanted(least: float, most: float) -> str:
@@ -77,9 +77,11 @@ def _got(least: float, losses: Sequence[tuple[Pair, int]], violations: Sequence[
         )
     if least >= 1:
         last_s = max(
-            violation.pair.stream.sent_at(violation.pair.last_heard() or 0) for violation in violations
+            violation.pair.stream.sent_at(violation.pair.last_received() or 0) for violation in violations
         )
-        return f"{len(violations)} of {total} received datagrams, most recently at {phrases.moment(last_s)}"
+        return (
+            f"{len(violations)} of {total} received datagrams, most recently at {phrases.format_time(last_s)}"
+        )
     bad = {id(violation.pair) for violation in violations}
     wrong = [(pair, missing) for pair, missing in losses if id(pair) in bad]
     sign = -1 if all(violation.arrived for violation in violations) else 1
@@ -91,7 +93,7 @@ def _got(least: float, losses: Sequence[tuple[Pair, int]], violations: Sequence[
     )
 
 
-def find_matrix(history: History, expectation: ExpectMatrix) -> Finding:
+def evaluate_matrix(history: History, expectation: ExpectMatrix) -> Finding:
     """Check that each sender's datagrams all reach its listed receivers and none reach other hosts."""
     hears = {sender: frozenset(names) for sender, names in expectation.hears}
     subject = replace(
@@ -99,7 +101,7 @@ def find_matrix(history: History, expectation: ExpectMatrix) -> Finding:
     )
     expected = f"delivery matches the expected matrix {phrases.window(subject.from_s, subject.until_s)}"
     selection = select(history, subject)
-    if nothing := unanswerable(selection, subject, expected, demands=False):
+    if nothing := finding_without_data(selection, subject, expected, demands=False):
         return _fail_if_rejected(nothing, selection, hears)
     violations = []
     for pair in selection.pairs:
@@ -115,7 +117,8 @@ def find_matrix(history: History, expectation: ExpectMatrix) -> Finding:
         expected=expected,
         got=_got_matrix(selection, violations),
         rests_on_absence=any(pair.receiver not in hears[pair.sender] for pair in selection.pairs),
-        unjudged=_unevaluated_cells(selection, hears) or unjudged(selection, subject, demands=False),
+        unjudged=_unevaluated_cells(selection, hears)
+        or describe_unevaluated_hosts(selection, subject, demands=False),
     )
     return _fail_if_rejected(finding, selection, hears)
 

@@ -26,11 +26,11 @@ class _Mismatch:
     """Time from when both nodes were running until the discovery. Infinite if it never happened."""
 
 
-def find_found(history: History, expectation: ExpectFound, slack_s: float = 0.0) -> Finding:
+def evaluate_discovery(history: History, expectation: ExpectFound, slack_s: float = 0.0) -> Finding:
     """Check that each node discovered the expected peers, with a timing tolerance of ``slack_s``."""
     tool = _tool(history, expectation)
     wrong = tuple(_mismatches(history, expectation, tool, slack_s))
-    within = f"within {phrases.moment(expectation.within_s)}"
+    within = f"within {phrases.format_time(expectation.within_s)}"
     expected = f"{phrases.names(expectation.hosts)} discover{'s' * (len(expectation.hosts) == 1)} "
     expected += f"{_describe_peers(expectation, tool)} {within}"
     if not wrong:
@@ -71,7 +71,9 @@ def _mismatches(
     for host in expectation.hosts:
         wanted = expectation.others or tool.hosts
         for peer in (name for name in wanted if name != host):
-            after_s = heard_at_s(history, tool, host, peer) - max(tool.start_of(host), tool.start_of(peer))
+            after_s = first_contact_s(history, tool, host, peer) - max(
+                tool.start_of(host), tool.start_of(peer)
+            )
             if abs(after_s - expectation.within_s) <= slack_s:
                 continue
             found = after_s <= expectation.within_s
@@ -79,7 +81,7 @@ def _mismatches(
                 yield _Mismatch(host=host, peer=peer, found=found, after_s=after_s)
 
 
-def heard_at_s(history: History, tool: PlanDiscovery, host: str, peer: str) -> float:
+def first_contact_s(history: History, tool: PlanDiscovery, host: str, peer: str) -> float:
     """Return when a node first received a request or reply from a peer. Return infinity if it never did."""
     by_cast = (history.tools.heard(tool.number, host, cast.value).get(peer) for cast in Cast)
     moments = (answers.first_s for answers in by_cast if answers is not None and answers.first_s is not None)
@@ -104,13 +106,13 @@ def _describe_mismatches(wrong: tuple[_Mismatch, ...]) -> Iterator[str]:
             yield f"{host} never discovered {phrases.listed(never, most=9)}"
         for failure in wrong:
             if failure.host == host and not math.isinf(failure.after_s):
-                yield f"{host} discovered {failure.peer} after {phrases.moment(failure.after_s)}"
+                yield f"{host} discovered {failure.peer} after {phrases.format_time(failure.after_s)}"
 
 
 def _lost(history: History, tool: PlanDiscovery, missing: _Mismatch) -> Violation | None:
     """Return the first message lost between two nodes: the request or, if that arrived, the reply."""
     host, peer = missing.host, missing.peer
-    number = tool.first_question(host) - 1
+    number = tool.first_request(host) - 1
     came = history.flow(tool.number, host).heard.get(peer)
     if came is not None and any(came):
         cast, sender, receiver, number = (

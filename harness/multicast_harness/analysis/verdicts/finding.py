@@ -76,7 +76,9 @@ def rejected_by_kernel(senders: tuple[str, ...], error: str, expected: str) -> F
     )
 
 
-def unanswerable(selection: Selection, subject: Subject, expected: str, *, demands: bool) -> Finding | None:
+def finding_without_data(
+    selection: Selection, subject: Subject, expected: str, *, demands: bool
+) -> Finding | None:
     """Return a finding if the selection contains nothing to evaluate, otherwise None.
 
     Set ``demands`` if the expectation requires delivery. A sender whose datagrams the kernel rejected then
@@ -103,7 +105,7 @@ def unanswerable(selection: Selection, subject: Subject, expected: str, *, deman
     return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
 
 
-def unjudged(selection: Selection, subject: Subject, *, demands: bool) -> str:
+def describe_unevaluated_hosts(selection: Selection, subject: Subject, *, demands: bool) -> str:
     """Describe the requested hosts that could not be evaluated. Return an empty string if there are none."""
     if demands and selection.silent:
         silent = tuple(dict.fromkeys(source.sender for source in selection.silent))

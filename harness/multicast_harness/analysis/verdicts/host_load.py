@@ -15,7 +15,7 @@ from dataclasses import replace
 from typing import assert_never
 
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Impaired
+from multicast_harness.analysis.observations.model import HostDisturbance
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.plan.types.model import (
     Expectation,
@@ -57,7 +57,7 @@ def losses(history: History, until_s: float, receivers: frozenset[str] | None) -
     return f"this host dropped {phrases.count(counts.total(), 'frame')} during the run ({places})"
 
 
-def _place(record: Impaired) -> str:
+def _place(record: HostDisturbance) -> str:
     if record.what == "socket" and record.host:
         return f"receive buffer of {record.host}"
     return _QUEUES.get(record.what, record.what)
@@ -71,10 +71,10 @@ def lateness_s(history: History, until_s: float) -> float:
 
 def scheduling_delay(slack_s: float) -> str:
     """Describe a scheduling delay of ``slack_s`` on the test host."""
-    return f"this host had a scheduling delay of {phrases.moment(slack_s)} (scenario time)"
+    return f"this host had a scheduling delay of {phrases.format_time(slack_s)} (scenario time)"
 
 
-def overflowed(history: History, slack_s: float) -> str:
+def describe_queue_overflow(history: History, slack_s: float) -> str:
     """Return a message if a burst could have overflowed a rate-limited link, otherwise an empty string.
 
     After a scheduling delay, all overdue datagrams are sent at once. This can overflow a queue that is large
@@ -91,7 +91,7 @@ def overflowed(history: History, slack_s: float) -> str:
     return f"{scheduling_delay(slack_s)}, and the resulting burst may have overflowed a rate-limited link"
 
 
-def outlasted_token(history: History, expectation: Expectation, slack_s: float) -> str:
+def describe_token_timeout(history: History, expectation: Expectation, slack_s: float) -> str:
     """Return a message if a scheduling delay could have broken a ring, otherwise an empty string."""
     if not isinstance(expectation, ExpectCluster):
         return ""
@@ -103,11 +103,11 @@ def outlasted_token(history: History, expectation: Expectation, slack_s: float) 
     assert isinstance(cluster, PlanCorosync)
     if slack_s < cluster.token_s:
         return ""
-    timeout = phrases.moment(cluster.token_s)
+    timeout = phrases.format_time(cluster.token_s)
     return f"{scheduling_delay(slack_s)}, which is enough to trigger the corosync token timeout of {timeout}"
 
 
-def last_moment_s(expectation: Expectation) -> float:
+def end_time_s(expectation: Expectation) -> float:
     """Return the latest time that an expectation examines."""
     if isinstance(expectation, ExpectTables | ExpectCluster):
         return expectation.at_s
@@ -120,7 +120,7 @@ def last_moment_s(expectation: Expectation) -> float:
     return expectation.subject.until_s
 
 
-def loosened(expectation: Expectation, slack_s: float) -> Expectation:
+def relax_timing(expectation: Expectation, slack_s: float) -> Expectation:
     """Return the expectation relaxed by a timing tolerance of ``slack_s``.
 
     Windows shrink by that amount at both ends, and ranges grow by it. Kinds whose evaluation takes the

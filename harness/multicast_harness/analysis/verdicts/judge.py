@@ -15,24 +15,24 @@ from multicast_harness.analysis.explanation import Explanation
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Record
 from multicast_harness.analysis.verdicts import phrases
-from multicast_harness.analysis.verdicts.delivery import find_delivery, find_matrix
+from multicast_harness.analysis.verdicts.delivery import evaluate_delivery, evaluate_matrix
 from multicast_harness.analysis.verdicts.finding import Finding, Violation
 from multicast_harness.analysis.verdicts.host_load import (
-    last_moment_s,
+    describe_queue_overflow,
+    describe_token_timeout,
+    end_time_s,
     lateness_s,
-    loosened,
     losses,
-    outlasted_token,
-    overflowed,
+    relax_timing,
     scheduling_delay,
 )
-from multicast_harness.analysis.verdicts.load import find_load
-from multicast_harness.analysis.verdicts.model import Matrix, Reception, Status, Verdict, Wrong
-from multicast_harness.analysis.verdicts.queries import find_queries
-from multicast_harness.analysis.verdicts.reports import find_report
-from multicast_harness.analysis.verdicts.silence import find_silence
-from multicast_harness.analysis.verdicts.switch_tables import find_tables, protocols_judged
-from multicast_harness.analysis.verdicts.timing import find_heal, find_stop
+from multicast_harness.analysis.verdicts.load import evaluate_load
+from multicast_harness.analysis.verdicts.model import Matrix, OffendingDatagram, Reception, Status, Verdict
+from multicast_harness.analysis.verdicts.queries import evaluate_queries
+from multicast_harness.analysis.verdicts.reports import evaluate_report
+from multicast_harness.analysis.verdicts.silence import evaluate_silence
+from multicast_harness.analysis.verdicts.switch_tables import evaluate_tables, evaluated_protocols
+from multicast_harness.analysis.verdicts.timing import evaluate_recovery, evaluate_stop
 from multicast_harness.plan.types.model import (
     Expectation,
     ExpectCluster,
@@ -49,7 +49,16 @@ from multicast_harness.plan.types.model import (
     Plan,
 )
 
-__all__ = ["Matrix", "Reception", "Status", "Verdict", "Wrong", "judge", "judge_history", "overall"]
+__all__ = [
+    "Matrix",
+    "OffendingDatagram",
+    "Reception",
+    "Status",
+    "Verdict",
+    "judge",
+    "judge_history",
+    "overall",
+]
 
 _SAME_S = 1e-9
 
@@ -121,45 +130,45 @@ def _find(  # noqa: PLR0911  one return per kind of expectation
 ) -> Finding:
     match expectation:
         case ExpectDelivery():
-            return find_delivery(history, expectation)
+            return evaluate_delivery(history, expectation)
         case ExpectMatrix():
-            return find_matrix(history, expectation)
+            return evaluate_matrix(history, expectation)
         case ExpectStop():
-            return find_stop(history, expectation)
+            return evaluate_stop(history, expectation)
         case ExpectHeal():
-            return find_heal(history, expectation)
+            return evaluate_recovery(history, expectation)
         case ExpectSilence():
-            return find_silence(history, expectation)
+            return evaluate_silence(history, expectation)
         case ExpectLoad():
-            return find_load(history, expectation)
+            return evaluate_load(history, expectation)
         case ExpectTables():
-            return find_tables(history, expectation, slack_s)
+            return evaluate_tables(history, expectation, slack_s)
         case ExpectQueries():
-            return find_queries(history, expectation, slack_s)
+            return evaluate_queries(history, expectation, slack_s)
         case ExpectReport():
-            return find_report(history, expectation, slack_s)
+            return evaluate_report(history, expectation, slack_s)
         case ExpectCluster():
-            from multicast_harness.analysis.verdicts.clusters import find_cluster  # noqa: PLC0415  most plans have no cluster
+            from multicast_harness.analysis.verdicts.clusters import evaluate_cluster  # noqa: PLC0415  most plans have no cluster
 
-            return find_cluster(history, expectation, slack_s)
+            return evaluate_cluster(history, expectation, slack_s)
         case ExpectFound():
-            from multicast_harness.analysis.verdicts.discovery import find_found  # noqa: PLC0415  most plans have no discovery
+            from multicast_harness.analysis.verdicts.discovery import evaluate_discovery  # noqa: PLC0415  most plans have no discovery
 
-            return find_found(history, expectation, slack_s)
+            return evaluate_discovery(history, expectation, slack_s)
         case _:
             assert_never(expectation)
 
 
 def _too_short(history: History, expectation: Expectation) -> str:
     """Return a message if the run ended before the expectation did, otherwise an empty string."""
-    needed_s = last_moment_s(expectation)
+    needed_s = end_time_s(expectation)
     if history.complete or needed_s <= history.known_until_s + _SAME_S:
         return ""
     ended = history.ended
     how = "the records are incomplete" if ended is None else ended.status
     why = f": {ended.detail}" if ended is not None and ended.detail else ""
-    ended_at = phrases.moment(history.last_at_s)
-    needed = phrases.moment(needed_s)
+    ended_at = phrases.format_time(history.last_at_s)
+    needed = phrases.format_time(needed_s)
     return f"the run ended at {ended_at} ({how}{why}), but the expectation needs data up to {needed}"
 
 
@@ -168,7 +177,7 @@ def _host_interference(history: History, expectation: Expectation, finding: Find
 
     Empty if there are none.
     """
-    until_s = last_moment_s(expectation)
+    until_s = end_time_s(expectation)
     match finding.status:
         case Status.PASSED:
             return losses(history, until_s, finding.receivers) if finding.rests_on_absence else ""
@@ -179,12 +188,14 @@ def _host_interference(history: History, expectation: Expectation, finding: Find
             slack_s = lateness_s(history, until_s)
             if (
                 slack_s
-                and _find(history, loosened(expectation, slack_s), slack_s).status is not Status.FAILED
+                and _find(history, relax_timing(expectation, slack_s), slack_s).status is not Status.FAILED
             ):
                 return scheduling_delay(slack_s)
             if not slack_s or not finding.only_lost:
                 return ""
-            return overflowed(history, slack_s) or outlasted_token(history, expectation, slack_s)
+            return describe_queue_overflow(history, slack_s) or describe_token_timeout(
+                history, expectation, slack_s
+            )
         case Status.INCONCLUSIVE:
             return ""
         case _:
@@ -207,10 +218,14 @@ def _explained(history: History, first: Violation) -> Explanation:
     return found if after.delivered or after.passes else after
 
 
-def _wrong(first: Violation) -> Wrong:
-    return Wrong(sender=first.pair.sender, receiver=first.pair.receiver, at_s=first.at_s, what=first.what)
+def _wrong(first: Violation) -> OffendingDatagram:
+    return OffendingDatagram(
+        sender=first.pair.sender, receiver=first.pair.receiver, at_s=first.at_s, what=first.what
+    )
 
 
 def _cause_of_tables(history: History, expectation: ExpectTables) -> str:
-    change = history.switches.last_change(expectation.switch, expectation.at_s, protocols_judged(expectation))
+    change = history.switches.last_change(
+        expectation.switch, expectation.at_s, evaluated_protocols(expectation)
+    )
     return "" if change is None else phrases.change(change)

@@ -5,14 +5,20 @@ from __future__ import annotations
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.analysis.verdicts.delivery import arrived, lost
-from multicast_harness.analysis.verdicts.finding import Finding, Violation, compose, unanswerable, unjudged
+from multicast_harness.analysis.verdicts.finding import (
+    Finding,
+    Violation,
+    compose,
+    describe_unevaluated_hosts,
+    finding_without_data,
+)
 from multicast_harness.analysis.verdicts.pairs import Pair, select
 from multicast_harness.plan.types.model import ExpectLoad
 
 _ROUNDING = 1e-9
 
 
-def find_load(history: History, expectation: ExpectLoad) -> Finding:
+def evaluate_load(history: History, expectation: ExpectLoad) -> Finding:
     """Check that every host's share of unwanted traffic is within the expected bounds.
 
     The share is the fraction of the datagrams sent by other hosts, while this host was not a member, that
@@ -25,7 +31,7 @@ def find_load(history: History, expectation: ExpectLoad) -> Finding:
         f"{phrases.window(subject.from_s, subject.until_s)}"
     )
     selection = select(history, subject, unasked=True)
-    if nothing := unanswerable(selection, subject, expected, demands=False):
+    if nothing := finding_without_data(selection, subject, expected, demands=False):
         return nothing
     hosts: dict[str, list[Pair]] = {}
     for pair in selection.pairs:
@@ -37,7 +43,7 @@ def find_load(history: History, expectation: ExpectLoad) -> Finding:
         reached = judged - sum(pair.missing() for pair in pairs)
         shares[host] = (reached / judged, reached, judged)
         if reached / judged > most + _ROUNDING:
-            violations += [arrived(pair) for pair in pairs if pair.first_heard() is not None]
+            violations += [arrived(pair) for pair in pairs if pair.first_received() is not None]
         elif reached / judged < least - _ROUNDING:
             violations += [lost(pair) for pair in pairs if pair.first_missing() is not None]
     return compose(
@@ -46,7 +52,7 @@ def find_load(history: History, expectation: ExpectLoad) -> Finding:
         expected=expected,
         got=_got(shares, most, violations),
         rests_on_absence=most < 1,
-        unjudged=unjudged(selection, subject, demands=False),
+        unjudged=describe_unevaluated_hosts(selection, subject, demands=False),
     )
 
 

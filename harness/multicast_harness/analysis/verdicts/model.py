@@ -47,7 +47,7 @@ class Matrix:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Wrong:
+class OffendingDatagram:
     """The first datagram that contradicts the expectation, with its due time and its outcome (``what``)."""
 
     sender: str
@@ -74,7 +74,7 @@ class Verdict:
     expected: str
     got: str
     matrix: Matrix | None = None
-    first_wrong: Wrong | None = None
+    first_wrong: OffendingDatagram | None = None
     explanation: Explanation | None = None
     cause: str = ""
     machine: str = ""

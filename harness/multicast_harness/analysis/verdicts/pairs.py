@@ -16,7 +16,7 @@ from typing import assert_never
 
 from multicast_harness.analysis.observations.history import Flow, History
 from multicast_harness.analysis.observations.schedule import due
-from multicast_harness.analysis.observations.spans import Spans, intersect, normal, size, subtract
+from multicast_harness.analysis.observations.spans import Spans, intersect, normalise, size, subtract
 from multicast_harness.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
 
 Part = tuple[bytes | bytearray, int, int]
@@ -42,7 +42,7 @@ class Pair:
         found = (row.find(0, start, end) for row, start, end in self.parts)
         return next((number for number in found if number >= 0), None)
 
-    def first_heard(self) -> int | None:
+    def first_received(self) -> int | None:
         """Return the sequence number of the first evaluated datagram that arrived, or None."""
         for row, start, end in self.parts:
             zeros = end - start - len(row[start:end].lstrip(b"\0"))
@@ -50,7 +50,7 @@ class Pair:
                 return start + zeros
         return None
 
-    def last_heard(self) -> int | None:
+    def last_received(self) -> int | None:
         """Return the sequence number of the last evaluated datagram that arrived, or None."""
         for row, start, end in reversed(self.parts):
             length = len(row[start:end].rstrip(b"\0"))
@@ -63,11 +63,11 @@ class Pair:
         found = (row.rfind(0, start, end) for row, start, end in reversed(self.parts))
         return next((number for number in found if number >= 0), None)
 
-    def first_judged(self) -> int:
+    def first_evaluated(self) -> int:
         """Return the sequence number of the first evaluated datagram."""
         return self.parts[0][1]
 
-    def last_judged(self) -> int:
+    def last_evaluated(self) -> int:
         """Return the sequence number of the last evaluated datagram."""
         return self.parts[-1][2] - 1
 
@@ -85,7 +85,7 @@ class Pair:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Silent:
+class SilentSender:
     """A sender that sent none of the datagrams due in the window. ``error`` is the kernel's error, if any."""
 
     stream: PlanStream
@@ -105,7 +105,7 @@ class Selection:
 
     hosts: tuple[str, ...]
     pairs: tuple[Pair, ...]
-    silent: tuple[Silent, ...]
+    silent: tuple[SilentSender, ...]
     due: int
     sent: int
 
@@ -117,7 +117,7 @@ def select(history: History, subject: Subject, *, unasked: bool = False) -> Sele
     audience MEMBERS then means the hosts that are members of any of the streams at any time.
     """
     pairs: list[Pair] = []
-    silent: list[Silent] = []
+    silent: list[SilentSender] = []
     due_count = sent_count = 0
     for number in subject.streams:
         stream = history.plan.stream(number)
@@ -143,9 +143,9 @@ def select(history: History, subject: Subject, *, unasked: bool = False) -> Sele
     )
 
 
-def _silent(stream: PlanStream, sender: str, wanted: Spans, flow: Flow) -> Silent:
-    errors = (error for start, end, error in flow.refused if intersect(normal([(start, end)]), wanted))
-    return Silent(stream=stream, sender=sender, due=size(wanted), error=next(errors, ""))
+def _silent(stream: PlanStream, sender: str, wanted: Spans, flow: Flow) -> SilentSender:
+    errors = (error for start, end, error in flow.refused if intersect(normalise([(start, end)]), wanted))
+    return SilentSender(stream=stream, sender=sender, due=size(wanted), error=next(errors, ""))
 
 
 class _ReceiverSelector:

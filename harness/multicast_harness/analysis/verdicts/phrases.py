@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness.analysis.observations.phrases import change, count, moment, names
+from multicast_harness.analysis.observations.phrases import change, count, format_time, names
 from multicast_harness.plan.types.model import UNBOUNDED
 
 __all__ = [
@@ -12,8 +12,8 @@ __all__ = [
     "change",
     "count",
     "elapsed",
+    "format_time",
     "listed",
-    "moment",
     "names",
     "number_bounds",
     "share",
@@ -27,7 +27,7 @@ _MINUTES_FROM_S = 120.0
 def elapsed(duration_s: float) -> str:
     """Format a duration for a headline: ``45 s``, or ``about 5.5 minutes`` to the nearest half minute."""
     if duration_s < _MINUTES_FROM_S:
-        return moment(duration_s).replace(".0 s", " s")
+        return format_time(duration_s).replace(".0 s", " s")
     return f"about {round(duration_s / 30) / 2:g} minutes"
 
 
@@ -41,7 +41,7 @@ def listed(hosts: Iterable[str], most: int = _MAX_LISTED) -> str:
 
 def window(from_s: float, until_s: float) -> str:
     """Format a time window: ``from 25.0 s to 60.0 s``."""
-    return f"from {moment(from_s)} to {moment(until_s)}"
+    return f"from {format_time(from_s)} to {format_time(until_s)}"
 
 
 def share(value: float) -> str:

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from multicast_harness.analysis.explanation._reasons import sentences
-from multicast_harness.analysis.explanation.network_state import Scene
+from multicast_harness.analysis.explanation.network_state import NetworkState
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Queried
 from multicast_harness.analysis.verdicts import phrases
@@ -15,7 +15,7 @@ from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.plan.types.model import ExpectQueries
 
 
-def find_queries(history: History, expectation: ExpectQueries, slack_s: float = 0.0) -> Finding:
+def evaluate_queries(history: History, expectation: ExpectQueries, slack_s: float = 0.0) -> Finding:
     """Check that each host's query count is within bounds, with a timing tolerance of ``slack_s``.
 
     A query received within one millisecond (real time) of either end of the window counts as neither inside
@@ -26,7 +26,7 @@ def find_queries(history: History, expectation: ExpectQueries, slack_s: float = 
     number = phrases.number_bounds(least, most)
     expected = f"{number} {_describe_expected(expectation)} at {phrases.names(expectation.hosts)} {window}"
     hosts = frozenset(expectation.hosts)
-    if unheard := tuple(host for host in expectation.hosts if host not in history.plan.asked_hosts):
+    if unheard := tuple(host for host in expectation.hosts if host not in history.plan.query_recording_hosts):
         got = f"this run did not record queries at {phrases.names(unheard)}"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
     wrong = [host for host in expectation.hosts if not _holds(history, expectation, host, 0.0)]
@@ -61,14 +61,14 @@ def _cause(history: History, expectation: ExpectQueries, hosts: Sequence[str]) -
     """Explain why hosts received no general query at all. Return an empty string if this does not apply."""
     if expectation.group or not expectation.count[0]:
         return ""
-    from multicast_harness.analysis.explanation.missing_queries import why_not_asked  # noqa: PLC0415  only for failures
+    from multicast_harness.analysis.explanation.missing_queries import explain_missing_queries  # noqa: PLC0415  only for failures
 
-    scene = Scene(history)
+    scene = NetworkState(history)
     reasons = (
         reason
         for host in hosts
         if all(query.group for query in _received(history, expectation, host, 0.0))
-        for reason in why_not_asked(scene, host, expectation.dialect, expectation.until_s)
+        for reason in explain_missing_queries(scene, host, expectation.dialect, expectation.until_s)
     )
     return sentences(scene, *reasons)
 
@@ -116,7 +116,7 @@ def _describe_received(history: History, expectation: ExpectQueries, host: str) 
 
     For example: ``received no matching queries, plus 3 IGMPv2 queries from r2 (10.77.255.2)``.
     """
-    scene, group = Scene(history), str(expectation.group or "")
+    scene, group = NetworkState(history), str(expectation.group or "")
     found = [query for query in _received(history, expectation, host, 0.0) if query.group == group]
     others = Counter(_kind(query, scene) for query in found if not _matches(query, expectation))
     matching = len(found) - others.total()
@@ -131,7 +131,7 @@ def _queries(number: int, kind: str) -> str:
     return f"{number or 'no'} {kind} {'query' if number == 1 else 'queries'}"
 
 
-def _kind(query: Queried, scene: Scene) -> tuple[str, str]:
+def _kind(query: Queried, scene: NetworkState) -> tuple[str, str]:
     """Return the protocol version and the source of a query, formatted for display."""
     device = scene.device_with(query.source)
     source = f"{device} ({query.source})" if device else query.source

@@ -53,7 +53,7 @@ class _OutOfRange:
     arrived: bool
 
 
-def find_report(history: History, expectation: ExpectReport, slack_s: float = 0.0) -> Finding:
+def evaluate_report(history: History, expectation: ExpectReport, slack_s: float = 0.0) -> Finding:
     """Check that all statistics are within bounds for every host and peer.
 
     ``slack_s`` is the scheduling delay to tolerate. Each report may be off by the number of requests due in
@@ -166,7 +166,7 @@ def _out_of_range(report: _Report, expectation: ExpectReport) -> Iterator[_OutOf
         description = (
             "no reply arrived"
             if replies.last_s is None
-            else f"the last reply arrived at {phrases.moment(replies.last_s)}"
+            else f"the last reply arrived at {phrases.format_time(replies.last_s)}"
         )
         late = replies.last_s is not None and replies.last_s > expectation.last_s[1]
         yield _OutOfRange(report=report, what=description, arrived=late)
@@ -190,7 +190,9 @@ def _lost(report: _Report) -> str:
         return "the peer never replied"
     lost = report.asked - report.heard.received
     last = report.heard.last_s
-    ended = f", and the last reply arrived at {phrases.moment(last)}" if last is not None and lost else ""
+    ended = (
+        f", and the last reply arrived at {phrases.format_time(last)}" if last is not None and lost else ""
+    )
     replies = "reply" if report.asked == 1 else "replies"
     return f"{lost} of {report.asked} {replies} lost ({phrases.share(report.loss)}){ended}"
 
@@ -328,7 +330,9 @@ def _expected(expectation: ExpectReport, tool: PlanTool) -> str:
             wanted.append(f"{name} {phrases.number_bounds(*bounds)}")
     if expectation.last_s is not None:
         begin_s, end_s = expectation.last_s
-        wanted.append(f"the last reply between {phrases.moment(begin_s)} and {phrases.moment(end_s)}")
+        wanted.append(
+            f"the last reply between {phrases.format_time(begin_s)} and {phrases.format_time(end_s)}"
+        )
     if expectation.status is not None:
         wanted.append(f"exit status {expectation.status}")
     return f"{tool.program} reports {', '.join(wanted)}"
@@ -360,7 +364,7 @@ def _summary(reports: Sequence[_Report], expectation: ExpectReport) -> str:
         parts.append(f"lost {' to '.join(dict.fromkeys(losses))}")
     last = [report.heard.last_s for report in reports if report.heard.last_s is not None]
     if expectation.last_s is not None and last:
-        moments = dict.fromkeys((phrases.moment(min(last)), phrases.moment(max(last))))
+        moments = dict.fromkeys((phrases.format_time(min(last)), phrases.format_time(max(last))))
         parts.append(f"last reply at {' to '.join(moments)}")
     if expectation.status is not None:
         parts.append(f"exit status {expectation.status}")

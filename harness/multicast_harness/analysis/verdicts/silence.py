@@ -12,9 +12,15 @@ from dataclasses import dataclass, replace
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
-from multicast_harness.analysis.observations.spans import Spans, intersect, normal, subtract
+from multicast_harness.analysis.observations.spans import Spans, intersect, normalise, subtract
 from multicast_harness.analysis.verdicts import phrases
-from multicast_harness.analysis.verdicts.finding import Finding, Violation, compose, unanswerable, unjudged
+from multicast_harness.analysis.verdicts.finding import (
+    Finding,
+    Violation,
+    compose,
+    describe_unevaluated_hosts,
+    finding_without_data,
+)
 from multicast_harness.analysis.verdicts.pairs import Pair, select
 from multicast_harness.plan.types.model import UNBOUNDED, Audience, Cast, ExpectSilence, PlanStream, Subject
 
@@ -22,7 +28,7 @@ _ROUNDING_S = 1e-6
 _TICKS = 1_000_000
 """Ticks per second. Times are counted in microseconds so that intervals can be stored as integer spans."""
 
-Heard = tuple[str, Cast, str, str]
+ReceptionKey = tuple[str, Cast, str, str]
 """The stream name, cast, group and receiver that identify a sequence of receptions.
 
 Senders that start later have a separate stream in the plan, but share the same key.
@@ -33,7 +39,7 @@ Senders that start later have a separate stream in the plan, but share the same 
 class _Silence:
     """An interval in which a receiver got no datagrams."""
 
-    key: Heard
+    key: ReceptionKey
     from_s: float
     until_s: float
 
@@ -46,15 +52,15 @@ class _Silence:
         return self.key[3]
 
 
-def find_silence(history: History, expectation: ExpectSilence) -> Finding:
+def evaluate_silence(history: History, expectation: ExpectSilence) -> Finding:
     """Check that the longest silence of every receiver is within the expected bounds."""
     subject = expectation.subject
     least_s, most_s = expectation.at_least_s, expectation.at_most_s
     expected = f"{_bounds(least_s, most_s)} {phrases.window(subject.from_s, subject.until_s)}"
     selection = select(history, subject)
-    if nothing := unanswerable(selection, subject, expected, demands=False):
+    if nothing := finding_without_data(selection, subject, expected, demands=False):
         return nothing
-    pairs: dict[Heard, list[Pair]] = {}
+    pairs: dict[ReceptionKey, list[Pair]] = {}
     for pair in selection.pairs:
         stream = pair.stream
         key = (stream.name, stream.cast, str(stream.group), pair.receiver)
@@ -72,7 +78,7 @@ def find_silence(history: History, expectation: ExpectSilence) -> Finding:
         expected=expected,
         got=_got(longest, too_long, too_short),
         rests_on_absence=least_s > 0,
-        unjudged=unjudged(selection, subject, demands=False),
+        unjudged=describe_unevaluated_hosts(selection, subject, demands=False),
     )
     return replace(finding, conclusion=_conclusion(too_long, too_short)) if violations else finding
 
@@ -88,7 +94,7 @@ def _conclusion(too_long: Sequence[_Silence], too_short: Sequence[_Silence]) -> 
 
 
 def _bounds(least_s: float, most_s: float) -> str:
-    least, most = phrases.moment(least_s), phrases.moment(most_s)
+    least, most = phrases.format_time(least_s), phrases.format_time(most_s)
     if most_s >= UNBOUNDED:
         return f"each receiver has a gap in traffic of at least {least}"
     if least_s:
@@ -103,11 +109,13 @@ def _got(longest: Sequence[_Silence], too_long: Sequence[_Silence], too_short: S
     many = len(dict.fromkeys(gap.receiver for gap in wrong))
     total = phrases.count(len({gap.receiver for gap in longest}), "receiver")
     failed = f"{many} of {total} failed; " if wrong else ""
-    silence = f"{worst.receiver} received nothing for {phrases.moment(worst.length_s)}"
+    silence = f"{worst.receiver} received nothing for {phrases.format_time(worst.length_s)}"
     return f"{failed}{silence}, {phrases.window(worst.from_s, worst.until_s)}"
 
 
-def _silences(history: History, subject: Subject, key: Heard, pairs: Sequence[Pair]) -> Iterator[_Silence]:
+def _silences(
+    history: History, subject: Subject, key: ReceptionKey, pairs: Sequence[Pair]
+) -> Iterator[_Silence]:
     """Yield every silence of a receiver: the one before each reception, and the final one."""
     streams = {pair.stream.number: pair.stream for pair in pairs}
     arrival_ticks = sorted(
@@ -146,7 +154,7 @@ def _listening_spans(
     if streams[0].cast is Cast.UNICAST or subject.audience in {Audience.NAMED, Audience.ROUTER_PORTS}:
         return whole
     intervals = history.members.intervals(streams[0].number, receiver)
-    member = normal(
+    member = normalise(
         span
         for start_s, end_s in intervals
         for span in _from_first(streams, max(start_s, subject.from_s), min(end_s, until_s))
@@ -156,7 +164,7 @@ def _listening_spans(
 
 def _from_first(streams: Sequence[PlanStream], from_s: float, until_s: float) -> Spans:
     first_s = min(stream.sent_at(first_due(stream, from_s)) for stream in streams)
-    return normal([(_ticks(first_s), _ticks(until_s))])
+    return normalise([(_ticks(first_s), _ticks(until_s))])
 
 
 def _ticks(at_s: float) -> int:
@@ -170,9 +178,11 @@ def _violation(silence: _Silence, pairs: Sequence[Pair], *, arrived: bool) -> Vi
         stream = pair.stream
         start, end = first_due(stream, silence.from_s), first_due(stream, silence.until_s)
         judged = pair.narrowed(end, end + 1) if arrived else pair.narrowed(start, end)
-        number = judged.first_heard() if arrived else judged.first_missing()
+        number = judged.first_received() if arrived else judged.first_missing()
         if number is not None:
             found.append((stream.sent_at(number), number, pair))
     description = "received" if arrived else "lost"
-    _, number, pair = min(found, key=lambda entry: entry[0], default=(0.0, pairs[0].first_judged(), pairs[0]))
+    _, number, pair = min(
+        found, key=lambda entry: entry[0], default=(0.0, pairs[0].first_evaluated(), pairs[0])
+    )
     return Violation(pair=pair, number=number, arrived=arrived, what=description)

@@ -16,7 +16,7 @@ _PREFIXES = {Dialect.IGMP: "", Dialect.MLD: "MLD "}
 """The prefix for the table names of each protocol."""
 
 
-def find_tables(history: History, expectation: ExpectTables, slack_s: float = 0.0) -> Finding:
+def evaluate_tables(history: History, expectation: ExpectTables, slack_s: float = 0.0) -> Finding:
     """Check that the tables match the expectation.
 
     A match within ``slack_s`` of the expected time also passes.
@@ -24,23 +24,23 @@ def find_tables(history: History, expectation: ExpectTables, slack_s: float = 0.
     The result is inconclusive if they matched only within one millisecond (real time) before or after.
     """
     expected = (
-        f"{expectation.switch} at {phrases.moment(expectation.at_s)}: {'; '.join(_wanted(expectation))}"
+        f"{expectation.switch} at {phrases.format_time(expectation.at_s)}: {'; '.join(_wanted(expectation))}"
     )
     wrong = tuple(_differences(expectation, history.switches, expectation.at_s))
     if not wrong:
         return Finding(status=Status.PASSED, expected=expected, got="as expected")
-    got = f"{expectation.switch} at {phrases.moment(expectation.at_s)}: {'; '.join(wrong)}"
+    got = f"{expectation.switch} at {phrases.format_time(expectation.at_s)}: {'; '.join(wrong)}"
     if slack_s and _matches_near(history, expectation, slack_s):
         return Finding(status=Status.PASSED, expected=expected, got=got)
     if _matches_near(history, expectation, history.guard_s):
         got = f"{got}, but the tables changed too close to that time for a reliable result"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
-    at = phrases.moment(expectation.at_s)
+    at = phrases.format_time(expectation.at_s)
     conclusion = f"The multicast tables of {expectation.switch} are not in the expected state at {at}."
     return Finding(status=Status.FAILED, expected=expected, got=got, conclusion=conclusion, only_lost=True)
 
 
-def protocols_judged(expectation: ExpectTables) -> frozenset[str]:
+def evaluated_protocols(expectation: ExpectTables) -> frozenset[str]:
     """Return the protocols ("igmp", "mld") whose tables the expectation refers to."""
     of_groups = {protocol_of(str(group)) for group, _ in expectation.groups or ()}
     return frozenset(
@@ -51,7 +51,7 @@ def protocols_judged(expectation: ExpectTables) -> frozenset[str]:
 def _matches_near(history: History, expectation: ExpectTables, slack_s: float) -> bool:
     log, switch = history.switches, expectation.switch
     from_s, until_s = expectation.at_s - slack_s, expectation.at_s + slack_s
-    moments = (from_s, *log.moments_of_change(switch, from_s, until_s))
+    moments = (from_s, *log.change_times(switch, from_s, until_s))
     return any(not any(_differences(expectation, log, at_s)) for at_s in moments)
 
 

@@ -15,7 +15,13 @@ from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.analysis.verdicts.delivery import LOST
-from multicast_harness.analysis.verdicts.finding import Finding, Violation, compose, unanswerable, unjudged
+from multicast_harness.analysis.verdicts.finding import (
+    Finding,
+    Violation,
+    compose,
+    describe_unevaluated_hosts,
+    finding_without_data,
+)
 from multicast_harness.analysis.verdicts.pairs import Pair, Selection, select
 from multicast_harness.plan.types.model import ExpectHeal, ExpectStop
 
@@ -43,13 +49,13 @@ class _Stop:
     missed_s: float
 
 
-def find_stop(history: History, expectation: ExpectStop) -> Finding:
+def evaluate_stop(history: History, expectation: ExpectStop) -> Finding:
     """Check that every pair has full delivery, stops within the expected range, and does not resume."""
     subject = expectation.subject
-    between = f"{phrases.moment(expectation.earliest_s)} and {phrases.moment(expectation.latest_s)}"
+    between = f"{phrases.format_time(expectation.earliest_s)} and {phrases.format_time(expectation.latest_s)}"
     expected = f"all datagrams arrive until delivery stops between {between}"
     selection = select(history, subject)
-    if nothing := unanswerable(selection, subject, expected, demands=True):
+    if nothing := finding_without_data(selection, subject, expected, demands=True):
         return nothing
     stops: list[_Stop] = []
     violations: list[Violation] = []
@@ -65,15 +71,15 @@ def find_stop(history: History, expectation: ExpectStop) -> Finding:
         expected=expected,
         got=_got_stop(stops, violations),
         rests_on_absence=True,
-        unjudged=unjudged(selection, subject, demands=True),
+        unjudged=describe_unevaluated_hosts(selection, subject, demands=True),
     )
 
 
 def _stop_of(pair: Pair, expectation: ExpectStop) -> _Stop | Violation:
     due_s = pair.stream.sent_at
-    last, gap = pair.last_heard(), pair.first_missing()
+    last, gap = pair.last_received(), pair.first_missing()
     if last is None:
-        return Violation(pair=pair, number=pair.first_judged(), arrived=False, what=_NEVER)
+        return Violation(pair=pair, number=pair.first_evaluated(), arrived=False, what=_NEVER)
     if gap is None:
         return Violation(pair=pair, number=_first_late(pair, expectation, last), arrived=True, what=_STILL)
     if gap < last:
@@ -87,7 +93,9 @@ def _stop_of(pair: Pair, expectation: ExpectStop) -> _Stop | Violation:
 
 def _first_late(pair: Pair, expectation: ExpectStop, last: int) -> int:
     """Return the first datagram received after the expected range, or ``last`` if there is none."""
-    late = pair.narrowed(first_due(pair.stream, expectation.latest_s + 2 * _SAME_S), last + 1).first_heard()
+    late = pair.narrowed(
+        first_due(pair.stream, expectation.latest_s + 2 * _SAME_S), last + 1
+    ).first_received()
     return last if late is None else late
 
 
@@ -96,13 +104,13 @@ def _got_stop(stops: Sequence[_Stop], violations: Sequence[Violation]) -> str:
     seen = ""
     if stops:
         first, last = min(stop.heard_s for stop in stops), max(stop.missed_s for stop in stops)
-        seen = f"stopped between {phrases.moment(first)} and {phrases.moment(last)}"
+        seen = f"stopped between {phrases.format_time(first)} and {phrases.format_time(last)}"
     if not violations:
         return f"{total} {seen}"
     kinds = Counter(violation.what for violation in violations)
     parts = [f"{kinds[kind]} {description}" for kind, description in _KINDS.items() if kinds[kind]]
     extremes = [
-        phrases.moment(_stop_time_s(violation))
+        phrases.format_time(_stop_time_s(violation))
         for violation in violations
         if violation.what in {_LATE, _EARLY}
     ]
@@ -113,17 +121,17 @@ def _got_stop(stops: Sequence[_Stop], violations: Sequence[Violation]) -> str:
 
 def _stop_time_s(violation: Violation) -> float:
     """Return the due time of the last datagram received (late stop) or the first one lost (early stop)."""
-    number = violation.pair.last_heard() if violation.arrived else violation.number
+    number = violation.pair.last_received() if violation.arrived else violation.number
     return violation.pair.stream.sent_at(number or 0)
 
 
-def find_heal(history: History, expectation: ExpectHeal) -> Finding:
+def evaluate_recovery(history: History, expectation: ExpectHeal) -> Finding:
     """Check that every pair receives all datagrams due from ``by_s`` onwards."""
     by_s = max(expectation.by_s, expectation.subject.from_s)
     subject = replace(expectation.subject, from_s=by_s)
     expected = f"all datagrams arrive {phrases.window(by_s, subject.until_s)}"
     selection = select(history, subject)
-    if nothing := unanswerable(selection, subject, expected, demands=True):
+    if nothing := finding_without_data(selection, subject, expected, demands=True):
         return nothing
     violations = [
         Violation(pair=pair, number=number, arrived=False, what=LOST)
@@ -138,7 +146,7 @@ def find_heal(history: History, expectation: ExpectHeal) -> Finding:
         expected=expected,
         got=_got_heal(selection, whole, violations, since_s),
         rests_on_absence=False,
-        unjudged=unjudged(selection, subject, demands=True),
+        unjudged=describe_unevaluated_hosts(selection, subject, demands=True),
     )
 
 
@@ -147,16 +155,18 @@ def _got_heal(selection: Selection, whole: Selection, violations: Sequence[Viola
     if violations:
         ends = [_recovered_s(violation.pair) for violation in violations]
         later = [at_s for at_s in ends if at_s is not None]
-        parts = [f"{len(later)} recovered late (the last at {phrases.moment(max(later))})"] if later else []
+        parts = (
+            [f"{len(later)} recovered late (the last at {phrases.format_time(max(later))})"] if later else []
+        )
         if len(later) < len(ends):
             parts.append(f"{len(ends) - len(later)} did not recover")
         return f"{len(violations)} of {total} failed: {', '.join(parts)}"
     healed = [at_s for pair in whole.pairs if (at_s := _recovered_s(pair)) is not None]
     broken = [pair for pair in whole.pairs if pair.first_missing() is not None]
     if not broken:
-        since = phrases.moment(since_s)
+        since = phrases.format_time(since_s)
         return f"{total} received all datagrams from {since} onwards, so no recovery was needed"
-    last = phrases.moment(max(healed))
+    last = phrases.format_time(max(healed))
     return f"{total} received all datagrams; {len(broken)} recovered from an outage, the last at {last}"
 
 
@@ -164,6 +174,6 @@ def _recovered_s(pair: Pair) -> float | None:
     """Return the due time from which all datagrams were received. Return None if the last one was lost."""
     lost = pair.last_missing()
     if lost is None:
-        return pair.stream.sent_at(pair.first_judged())
-    after = pair.narrowed(lost + 1, pair.last_judged() + 1)
-    return pair.stream.sent_at(after.first_judged()) if after.parts else None
+        return pair.stream.sent_at(pair.first_evaluated())
+    after = pair.narrowed(lost + 1, pair.last_evaluated() + 1)
+    return pair.stream.sent_at(after.first_evaluated()) if after.parts else None

@@ -8,13 +8,13 @@ from dataclasses import asdict, dataclass
 
 from multicast_harness.assumptions import MAX_SHOWN, summarize
 from multicast_harness.errors import ExitCode
-from multicast_harness.ingest.configs.base.vlan_ranges import ranges
+from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges
 from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.workflows.rollout._comparison import Comparison, Difference
 from multicast_harness.workflows.rollout._gate import Result
 from multicast_harness.workflows.rollout._line_diff import Unverified
 from multicast_harness.workflows.rollout.delivery_check import Loss, Pair
-from multicast_harness.workflows.rollout.formatting import told
+from multicast_harness.workflows.rollout.formatting import format_transition
 
 _MAX_LISTED = 20
 """The number of unverified lines that are listed without ``--all``."""
@@ -107,7 +107,7 @@ def _listing(title: str, items: Sequence[Unverified], *, show_all: bool) -> Iter
 
 
 def _vlans(numbers: Sequence[int]) -> str:
-    return f"VLAN{'s' * (len(numbers) > 1)} {ranges(numbers)}"
+    return f"VLAN{'s' * (len(numbers) > 1)} {format_ranges(numbers)}"
 
 
 def _comparison_lines(comparison: Comparison) -> Iterator[str]:
@@ -123,7 +123,7 @@ def _comparison_lines(comparison: Comparison) -> Iterator[str]:
         switches = same[0] if len(same) == 1 else f"any of {len(same)} switches"
         yield f"  after a restart of {switches}: no difference"
     if not comparison.worse or any(way.gaps for way in comparison.transition):
-        yield from (f"  {line}" for line in told(comparison.transition))
+        yield from (f"  {line}" for line in format_transition(comparison.transition))
 
 
 def _difference_lines(difference: Difference) -> Iterator[str]:

@@ -9,7 +9,7 @@ from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.assumptions import Assumption
 from multicast_harness.errors import ExitCode
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.workflows.fix.search import Found
+from multicast_harness.workflows.fix.search import SearchResult
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -31,7 +31,7 @@ class FixResult:
 
     plan: Plan
     assumptions: tuple[Assumption, ...]
-    found: Found | None = None
+    found: SearchResult | None = None
     instructions: tuple[str, ...] = ()
     proof: LabProof | None = None
 

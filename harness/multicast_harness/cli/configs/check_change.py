@@ -13,7 +13,7 @@ from pathlib import Path
 import click
 
 from multicast_harness.cli.configs._change_report import Report
-from multicast_harness.cli.shared.prediction_options import Predicting, prediction_options
+from multicast_harness.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.errors import ExitCode
 from multicast_harness.ingest.input_files import InputFileError
@@ -78,7 +78,7 @@ def command(
     old: Path,
     new: Path,
     vlan: int | None,
-    predicting: Predicting,
+    predicting: PredictionOptions,
     accept: Sequence[str] = (),
     *,
     strict: bool = False,
@@ -100,7 +100,7 @@ def command(
     progress, done = ProgressLine(sys.stderr, total), count(1)
     try:
         with predicting.campaign() as campaign:
-            result = check.run(campaign, lambda step: progress.reach(next(done), step))
+            result = check.run(campaign, lambda step: progress.set_progress(next(done), step))
     finally:
         progress.clear()
     accepted = {

@@ -11,9 +11,9 @@ from multicast_harness.errors import ExitCode
 from multicast_harness.plan.build import build
 from multicast_harness.scenario.source import closest
 from multicast_harness.workflows.emit import data
-from multicast_harness.workflows.emit.network import emitted, switch_names
-from multicast_harness.workflows.emit.rollout import caution
-from multicast_harness.workflows.emit.text import as_data, shown
+from multicast_harness.workflows.emit.network import commands_from_defaults, switch_names
+from multicast_harness.workflows.emit.rollout import format_precautions
+from multicast_harness.workflows.emit.text import as_data, format_commands
 
 _EXAMPLES = """Print the configuration commands for a scenario's switch settings.
 
@@ -50,13 +50,13 @@ def command(file: str, only: str, platform: str | None, wants_json: bool) -> Exi
                 f"{available})"
             )
             raise click.BadParameter(message, param_hint="--switch")
-        found[variant.name] = emitted(network, only, platform or "")
+        found[variant.name] = commands_from_defaults(network, only, platform or "")
     if wants_json:
         click.echo(json.dumps({name: as_data(parts) for name, parts in found.items()}, indent=2))
         return ExitCode.PASSED if found else ExitCode.NOTHING
     for number, (name, parts) in enumerate(found.items()):
         if len(found) > 1:
             click.echo(f"{'' if number == 0 else chr(10)}=== {name}")
-        for line in (*caution(parts, None, plans[name]), *shown(parts)):
+        for line in (*format_precautions(parts, None, plans[name]), *format_commands(parts)):
             click.echo(line)
     return ExitCode.PASSED if found else ExitCode.NOTHING

@@ -13,11 +13,11 @@ import click
 from multicast_harness.assumptions import Assumption
 from multicast_harness.cli.configs._fix_result import FixResult, LabProof
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option, strict_option
-from multicast_harness.cli.shared.prediction_options import Predicting, prediction_options
+from multicast_harness.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness.cli.shared.progress import ProgressLine
-from multicast_harness.cli.shared.results import gravest
+from multicast_harness.cli.shared.results import most_severe
 from multicast_harness.cli.shared.selection import check_backend, variants
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner import backends
 from multicast_harness.engine.runner._cached_assumptions import cacheable_assumptions, restore_paths
 from multicast_harness.engine.runner.outcome import Outcome
@@ -29,9 +29,9 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.text._assumptions import block, counted
 from multicast_harness.workflows.emit import data
 from multicast_harness.workflows.fix._side_effects import unproven_effects
-from multicast_harness.workflows.fix.candidates import Move, Risk
-from multicast_harness.workflows.fix.search import Fix, Found, is_healthy, search
-from multicast_harness.workflows.fix_commands import Lines
+from multicast_harness.workflows.fix.candidates import CandidateChange, Risk
+from multicast_harness.workflows.fix.search import Fix, SearchResult, find_fixes, is_healthy
+from multicast_harness.workflows.fix_commands import FixCommands
 
 _MAX_SHOWN = 5
 _MAX_VALUE_LENGTH = 400
@@ -94,7 +94,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     no_lab: bool,
     backend: str | None,
     platform: str | None,
-    predicting: Predicting,
+    predicting: PredictionOptions,
     wants_json: bool = False,
     strict: bool = False,
     all_assumptions: bool = False,
@@ -108,7 +108,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     results = []
     for variant in chosen:
         with predicting.campaign() as campaign:
-            lines = Lines(
+            lines = FixCommands(
                 variant=variant, plan=build(variant), expect=expect, platform=platform or "", by=campaign
             )
             result = _fix(lines, within_s, output)
@@ -120,7 +120,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     if wants_json:
         documents = [result.as_data() for result in results]
         click.echo(json.dumps(documents[0] if len(documents) == 1 else documents, indent=2))
-    return gravest(result.exit_code(strict=strict) for result in results)
+    return most_severe(result.exit_code(strict=strict) for result in results)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -141,7 +141,7 @@ class _Output:
         self.lines((text, *(f"    {line}" for line in below)))
 
 
-def _fix(lines: Lines, within_s: float, output: _Output) -> FixResult:
+def _fix(lines: FixCommands, within_s: float, output: _Output) -> FixResult:
     """Search with the model, and print the result."""
     plan = lines.plan
     if lines.expect is None and is_healthy(plan, lines.by):
@@ -156,12 +156,12 @@ def _fix(lines: Lines, within_s: float, output: _Output) -> FixResult:
         assumptions += tuple(unproven_effects(lines.variant, plan, found.fixes[0].plan))
     output.conclusion(conclusion, assumptions)
     output.lines(candidates)
-    instructions = tuple(lines.of(found.fixes[0])) if found.fixes else ()
+    instructions = tuple(lines.instructions_for(found.fixes[0])) if found.fixes else ()
     output.lines(instructions)
     return FixResult(plan=plan, assumptions=assumptions, found=found, instructions=instructions)
 
 
-def _assumptions(campaign: Campaign, *plans: Plan) -> tuple[Assumption, ...]:
+def _assumptions(campaign: Batch, *plans: Plan) -> tuple[Assumption, ...]:
     """Return the assumptions that the predictions of these plans rest on."""
     found = [assumption for plan in plans for assumption in plan.assumptions]
     open_plans = [plan for plan in plans if plan.conditional_assumptions]
@@ -172,7 +172,7 @@ def _assumptions(campaign: Campaign, *plans: Plan) -> tuple[Assumption, ...]:
     return tuple(dict.fromkeys(found))
 
 
-def _search(lines: Lines, within_s: float) -> Found:
+def _search(lines: FixCommands, within_s: float) -> SearchResult:
     """Search for fixes while showing progress."""
     line: ProgressLine | None = None
     began_s, is_reported = time.monotonic(), False
@@ -181,7 +181,7 @@ def _search(lines: Lines, within_s: float) -> Found:
         nonlocal line
         if line is None or number == 0:
             line = ProgressLine(sys.stderr, of)
-        line.reach(number, f"sets of {size} changes" if size > 1 else "single changes")
+        line.set_progress(number, f"sets of {size} changes" if size > 1 else "single changes")
 
     def on_fix(fix: Fix) -> None:
         """Report the first fix immediately if the search is slow."""
@@ -192,7 +192,7 @@ def _search(lines: Lines, within_s: float) -> Found:
             click.echo(f"found a fix: {description}; evaluating the remaining candidates", err=True)
         is_reported = True
 
-    found = search(
+    found = find_fixes(
         lines.variant,
         lines.plan,
         expect=lines.expect,
@@ -206,7 +206,7 @@ def _search(lines: Lines, within_s: float) -> Found:
     return found
 
 
-def _result_lines(plan: Plan, found: Found, took_s: float) -> Iterator[str]:
+def _result_lines(plan: Plan, found: SearchResult, took_s: float) -> Iterator[str]:
     tried = f"evaluated {found.judged} candidate{'' if found.judged == 1 else 's'} in {took_s:.1f} s"
     if not found.fixes:
         more = (
@@ -235,7 +235,7 @@ def _rating(fix: Fix) -> str:
     return _RATINGS[worst.risk] + (f", because {worst.about}" if worst.about else "")
 
 
-def _change_lines(move: Move) -> Iterator[str]:
+def _change_lines(move: CandidateChange) -> Iterator[str]:
     """Yield a change in scenario file syntax.
 
     Long values, such as firewall rules, are shortened to their start and end and are printed only once.
@@ -253,7 +253,7 @@ def _change_lines(move: Move) -> Iterator[str]:
 def _verify_in_lab(backend: str | None, plan: Plan, fix: Fix) -> LabProof:
     """Run the network in labs, before and after the fix."""
     try:
-        backend = backend or backends.first_able()
+        backend = backend or backends.first_available()
     except HostError as error:
         return LabProof(error=str(error))
     with Pool() as pool:

@@ -16,7 +16,7 @@ from multicast_harness._files import is_stream
 from multicast_harness._output import Kind, check_output, is_same_file, write_output
 from multicast_harness.assumptions import Assumption, AssumptionKind, summarize
 from multicast_harness.errors import ExitCode, Problem, ScenarioError
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.data import device_data
 from multicast_harness.ingest.configs.read import PLATFORMS, Configuration
 from multicast_harness.ingest.draft._redaction import (
@@ -28,7 +28,7 @@ from multicast_harness.ingest.draft._redaction import (
     redacted_lines,
 )
 from multicast_harness.ingest.draft.model import Draft
-from multicast_harness.ingest.draft.names import whose
+from multicast_harness.ingest.draft.names import source_device
 from multicast_harness.ingest.draft.network import draft
 from multicast_harness.ingest.draft.text import scenario_text
 from multicast_harness.ingest.draft.updates import (
@@ -36,14 +36,14 @@ from multicast_harness.ingest.draft.updates import (
     _node_vlans,
     _recorded,
     _update,
-    missing,
+    missing_entries,
     vlans_in,
 )
-from multicast_harness.ingest.input_files import STDIN, Given, InputFileError, take
+from multicast_harness.ingest.input_files import STDIN, InputFileError, ParsedInputs, parse_input_file
 from multicast_harness.scenario import source
 from multicast_harness.scenario.loader import SUFFIX
 from multicast_harness.scenario.source.decoding import decode
-from multicast_harness.workflows._valid_draft import problems_of, valid_draft
+from multicast_harness.workflows._valid_draft import valid_draft, validate_text
 
 _JSON = Kind(name="JSON file from mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
 _BYTE_ORDER_MARKS = {
@@ -54,7 +54,7 @@ _BYTE_ORDER_MARKS = {
     codecs.BOM_UTF16_BE: "utf-16-be",
 }
 _PLATFORMS = [platform.name for platform in PLATFORMS]
-_LINE_STATUSES = {fate.name.lower().replace("_", "-"): fate for fate in Fate}
+_LINE_STATUSES = {fate.name.lower().replace("_", "-"): fate for fate in LineStatus}
 
 _EXAMPLES = """Create a scenario from switch and cluster configurations.
 
@@ -145,12 +145,12 @@ def command(
     return ExitCode.BAD_INPUT if found.unknown or not found.devices else ExitCode.PASSED
 
 
-def _read_inputs(files: tuple[str, ...], platform: str) -> Given:
+def _read_inputs(files: tuple[str, ...], platform: str) -> ParsedInputs:
     """Parse the input files. Raises BadParameter or ScenarioError."""
-    found = Given()
+    found = ParsedInputs()
     try:
         for name in files:
-            take(found, name, platform)
+            parse_input_file(found, name, platform)
     except InputFileError as error:
         raise click.BadParameter(str(error), param_hint="FILE") from error
     return found
@@ -169,7 +169,7 @@ def _is_earlier_output(name: str, output: Path) -> bool:
     return isinstance(tree, source.Mapping) and tree.get("scenario") is not None
 
 
-def _draft(found: Given, vlan: int | None, before: str = "") -> Draft:
+def _draft(found: ParsedInputs, vlan: int | None, before: str = "") -> Draft:
     drafted = draft(
         found.devices, found.cluster, found.cluster_text, vlan, found.evidence, also=vlans_in(before)
     )
@@ -188,7 +188,7 @@ def _draft(found: Given, vlan: int | None, before: str = "") -> Draft:
     return replace(drafted, assumptions=(*drafted.assumptions, *unread))
 
 
-def _write(found: Given, output: Path | None, vlan: int | None) -> None:
+def _write(found: ParsedInputs, output: Path | None, vlan: int | None) -> None:
     """Print a new scenario, write it, or update an existing one. Raises HostError and ScenarioError."""
     before, mark = _existing(output)
     valid = valid_draft(_draft(found, vlan, before), found.devices)
@@ -223,19 +223,19 @@ def _existing(output: Path | None) -> tuple[str, bytes]:
     return decode(data), next((mark for mark in _BYTE_ORDER_MARKS if data.startswith(mark)), b"")
 
 
-def _reimport(found: Given, drafted: Draft, before: str, output: Path) -> tuple[str, list[str], str]:
+def _reimport(found: ParsedInputs, drafted: Draft, before: str, output: Path) -> tuple[str, list[str], str]:
     """Return the updated scenario, notes for the user, and a status. Raises ScenarioError."""
     nodes = [node.name for node in drafted.nodes]
-    with_rules = {whose(rules.host, rules.source, nodes) for rules in found.evidence.rules}
+    with_rules = {source_device(rules.host, rules.source, nodes) for rules in found.evidence.rules}
     update = _update(before, drafted, output, found.devices, with_rules)
-    if problems := problems_of(update.text, output):
+    if problems := validate_text(update.text, output):
         reason = (
             "this file was left unchanged, because it would have the following errors after the import; "
             "correct them, or use another name"
         )
         raise _unchanged_error(output, reason, problems)
     notes = list(update.changes)
-    if lines := list(missing(before, drafted)):
+    if lines := list(missing_entries(before, drafted)):
         notes += [f"the following entries are new; add them to {output} manually:", *lines]
     for difference in update.differences:
         click.echo(f"warning: {difference}", err=True)
@@ -260,7 +260,7 @@ def _line_summary(configuration: Configuration) -> str:
     )
 
 
-def _write_json(found: Given, output: Path | None, vlan: int | None) -> None:
+def _write_json(found: ParsedInputs, output: Path | None, vlan: int | None) -> None:
     try:
         names = device_names(_draft(found, vlan)) if found.devices else frozenset()
     except ScenarioError:  # the listing is still useful for finding the error
@@ -277,7 +277,7 @@ def _data(configuration: Configuration, names: frozenset[str]) -> dict[str, obje
     counts = {fate.name.lower(): count for fate, count in ledger.counts().items()}
     unknown = [
         {"line": number, "text": text, "note": note}
-        for number, text, note in _quoted(configuration, Fate.NOT_UNDERSTOOD)
+        for number, text, note in _quoted(configuration, LineStatus.NOT_UNDERSTOOD)
     ]
     device: dict[str, Any] = device_data(configuration.device)
     for interface in (item for key in ("ports", "lags", "routed") for item in device.get(key, ())):
@@ -289,11 +289,11 @@ def _data(configuration: Configuration, names: frozenset[str]) -> dict[str, obje
     return {"file": ledger.source, **device, "lines": counts, "not_understood": unknown}
 
 
-def _quoted(configuration: Configuration, wanted: Fate) -> Iterator[tuple[int, str, str]]:
+def _quoted(configuration: Configuration, wanted: LineStatus) -> Iterator[tuple[int, str, str]]:
     """Yield the number, the redacted text and the note of each line with a given status."""
     texts = redacted_lines(configuration.ledger)
     for line, fate, note in configuration.ledger:
         if fate is wanted:
             text = texts[line.number]
-            shown = keywords_only(text) if fate is Fate.WITHOUT_INFLUENCE else text
+            shown = keywords_only(text) if fate is LineStatus.WITHOUT_INFLUENCE else text
             yield line.number, shown, redact_note(note, line.text, text)

@@ -14,9 +14,9 @@ import click
 
 from multicast_harness._files import replacing
 from multicast_harness._output import Kind, check_output
-from multicast_harness.cli.shared.lab_options import chosen, lab_option
+from multicast_harness.cli.shared.lab_options import lab_option, select_lab
 from multicast_harness.engine.control import capturing, client, local_exec
-from multicast_harness.errors import HostError, unwritten
+from multicast_harness.errors import HostError, write_error
 
 _EXAMPLES = """Capture traffic in both directions on a node's interface or a switch port, until you press
 Ctrl-C.
@@ -44,7 +44,7 @@ _PCAP_HEADER_SIZE = 24
 @click.option("-c", "--count", type=click.IntRange(1), help="Stop after this many frames.")
 def command(lab: str | None, place: str, write: str | None, count: int | None) -> None:
     """Capture traffic. Exit with 0 if the capture was ended by Ctrl-C rather than by an error."""
-    device, port, namespaces = client.look(chosen(lab), place)
+    device, port, namespaces = client.resolve_capture_point(select_lab(lab), place)
     act = partial(capturing.capture_for_user, device, port, count, pcap=write is not None)
     if write == "-" and sys.stdout.isatty():
         raise click.BadParameter(
@@ -74,7 +74,7 @@ def _capture_to(path: Path, capture: Callable[[], int]) -> int:
             if code != 0 and not is_new and os.fstat(file.fileno()).st_size <= _PCAP_HEADER_SIZE:
                 raise SystemExit(code)
     except OSError as error:
-        raise click.BadParameter(str(unwritten(path, error, option="")), param_hint="--write") from error
+        raise click.BadParameter(str(write_error(path, error, option="")), param_hint="--write") from error
     return code
 
 

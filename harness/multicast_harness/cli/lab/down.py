@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness.cli.shared.lab_options import chosen, lab_option
+from multicast_harness.cli.shared.lab_options import lab_option, select_lab
 from multicast_harness.engine.control import addresses, client
 from multicast_harness.errors import ExitCode
 
@@ -14,7 +14,7 @@ from multicast_harness.errors import ExitCode
 @click.option("--all", "every", is_flag=True, help="Stop all of your persistent labs.")
 def command(lab: str | None, every: bool) -> ExitCode:
     """Stop a persistent lab and every program running in it."""
-    names = addresses.names() if every else (chosen(lab),)
+    names = addresses.names() if every else (select_lab(lab),)
     if not names:
         click.echo("no persistent labs are running", err=True)
     for name in names:

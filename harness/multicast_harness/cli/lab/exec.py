@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness.cli.shared.lab_options import chosen, environment, lab_option
+from multicast_harness.cli.shared.lab_options import environment, lab_option, select_lab
 from multicast_harness.engine.control import client, local_exec
 
 _EXAMPLES = """Run a program on a node, or in a switch's network namespace.
@@ -31,5 +31,5 @@ def command(lab: str | None, node: str, argv: tuple[str, ...]) -> None:
         raise click.UsageError(
             f"no command given; specify the program to run, for example: mcast exec {node} -- ip addr"
         )
-    _, namespaces = client.enter(chosen(lab), node)
+    _, namespaces = client.enter(select_lab(lab), node)
     raise SystemExit(local_exec.run(namespaces, local_exec.program(argv, environment())))

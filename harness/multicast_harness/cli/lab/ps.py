@@ -11,7 +11,7 @@ import click
 from multicast_harness.engine.control import addresses, client
 from multicast_harness.engine.control.addresses import NoLabError
 from multicast_harness.errors import ExitCode
-from multicast_harness.name_matching import listed
+from multicast_harness.name_matching import format_names
 
 _HEAD = ("LAB", "SCENARIO", "AGE", "SPEED", "NODES", "SWITCHES")
 
@@ -23,7 +23,7 @@ def command(wants_json: bool) -> ExitCode:
     found: list[dict[str, Any]] = []
     for name in addresses.names():
         with suppress(NoLabError):  # the lab has just exited
-            found.append(client.ask(name, "about").said)
+            found.append(client.send_request(name, "about").said)
     if wants_json:
         click.echo(json.dumps(found, indent=2))
     elif found:
@@ -38,7 +38,8 @@ def command(wants_json: bool) -> ExitCode:
 
 def _row(lab: dict[str, Any]) -> tuple[str, ...]:
     names = (
-        listed(lab[kind]) if len(lab[kind]) <= 4 else str(len(lab[kind])) for kind in ("nodes", "switches")
+        format_names(lab[kind]) if len(lab[kind]) <= 4 else str(len(lab[kind]))
+        for kind in ("nodes", "switches")
     )
     return lab["name"], lab["scenario"], _age(lab["real_s"]), f"{lab['speed']:g}", *names
 

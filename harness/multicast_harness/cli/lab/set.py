@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness.cli.shared.lab_options import chosen, lab_option
+from multicast_harness.cli.shared.lab_options import lab_option, select_lab
 from multicast_harness.engine.control import client
 from multicast_harness.errors import ExitCode
 from multicast_harness.scenario.source.duration import text as seconds
@@ -29,14 +29,14 @@ Examples:
 @click.argument("steps", metavar="[STEP]...", nargs=-1)
 def command(lab: str | None, steps: tuple[str, ...]) -> ExitCode:
     """Apply the steps and print their effects."""
-    name = chosen(lab)
+    name = select_lab(lab)
     if not steps:
-        timeline = client.ask(name, "steps").said["timeline"]
+        timeline = client.send_request(name, "steps").said["timeline"]
         click.echo(
             f"timeline:\n{timeline}" if timeline else "no changes have been applied yet", nl=not timeline
         )
         return ExitCode.PASSED
-    reply = client.ask(name, "change", steps=steps).said
+    reply = client.send_request(name, "change", steps=steps).said
     for text in reply["done"]:
         click.echo(text)
     for action in reply["later"]:

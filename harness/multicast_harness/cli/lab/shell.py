@@ -8,7 +8,7 @@ from pathlib import Path
 
 import click
 
-from multicast_harness.cli.shared.lab_options import chosen, environment, lab_option
+from multicast_harness.cli.shared.lab_options import environment, lab_option, select_lab
 from multicast_harness.engine.control import client, local_exec
 
 
@@ -17,7 +17,7 @@ from multicast_harness.engine.control import client, local_exec
 @click.argument("node")
 def command(lab: str | None, node: str) -> None:
     """Open a shell on a node, or in a switch's network namespace. All mcast commands work in the shell."""
-    device, namespaces = client.enter(chosen(lab), node)
+    device, namespaces = client.enter(select_lab(lab), node)
     shell = os.environ.get("SHELL") or shutil.which("bash") or "/bin/sh"
     raise SystemExit(local_exec.run(namespaces, local_exec.program((shell,), _environment(shell, device))))
 

@@ -7,10 +7,10 @@ from typing import Any
 import click
 
 from multicast_harness.analysis.verdicts.model import Matrix, Reception
-from multicast_harness.cli.shared.lab_options import chosen, lab_option
+from multicast_harness.cli.shared.lab_options import lab_option, select_lab
 from multicast_harness.engine.control import client
 from multicast_harness.errors import ExitCode
-from multicast_harness.name_matching import listed
+from multicast_harness.name_matching import format_names
 from multicast_harness.reporting.text import grid
 from multicast_harness.scenario.source.duration import text as seconds
 
@@ -39,7 +39,7 @@ Examples:
 @click.argument("streams", metavar="[STREAM]...", nargs=-1)
 def command(lab: str | None, act: str, streams: tuple[str, ...]) -> ExitCode:
     """Start or stop streams, and print a reception table for each active stream."""
-    found = client.ask(chosen(lab), "traffic", act=act, streams=streams).said["streams"]
+    found = client.send_request(select_lab(lab), "traffic", act=act, streams=streams).said["streams"]
     if not found:
         click.echo("the scenario has no streams", err=True)
     for stream in found:
@@ -48,7 +48,7 @@ def command(lab: str | None, act: str, streams: tuple[str, ...]) -> ExitCode:
             for line in grid.lines(_matrix(stream), str):
                 click.echo(f"  {line}".rstrip())
         for switch, ports in stream["members"].items():
-            click.echo(f"  {switch} has {f'members on {listed(ports)}' if ports else 'no members'}")
+            click.echo(f"  {switch} has {f'members on {format_names(ports)}' if ports else 'no members'}")
     return ExitCode.PASSED
 
 

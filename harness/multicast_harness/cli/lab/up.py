@@ -8,15 +8,15 @@ from dataclasses import replace
 
 import click
 
-from multicast_harness.cli.shared.lab_options import ways_in
+from multicast_harness.cli.shared.lab_options import usage_hints
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.cli.shared.selection import check_backend, variants
 from multicast_harness.engine.control import addresses
 from multicast_harness.engine.runner import backends
-from multicast_harness.engine.runner.persistent_labs import LabRequest, begin, name_of
+from multicast_harness.engine.runner.persistent_labs import LabRequest, name_of, start_lab
 from multicast_harness.errors import ExitCode
-from multicast_harness.name_matching import listed
-from multicast_harness.plan.live_steps import LiveScenario, every_cable
+from multicast_harness.name_matching import format_names
+from multicast_harness.plan.live_steps import LiveScenario, all_link_ends
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant
 
@@ -72,7 +72,7 @@ def command(
     )
     line = ProgressLine(sys.stderr, 1)
     try:
-        lab = begin(request, line.listen)
+        lab = start_lab(request, line.listen)
     finally:
         line.clear()
     click.echo(_summary(lab.name, plan, variant))
@@ -84,7 +84,7 @@ def command(
 
 def _only(found: tuple[LoadedVariant, ...]) -> LoadedVariant:
     if len(found) != 1:
-        known = listed(f"{variant.file}::{variant.name}" for variant in found)
+        known = format_names(f"{variant.file}::{variant.name}" for variant in found)
         raise click.UsageError(f"a lab can run only one variant; specify one of: {known}")
     return found[0]
 
@@ -94,7 +94,7 @@ def _with_delay_relays(plan: Plan, variant: LoadedVariant, *, delays: bool) -> P
     timeline delays.
     """
     if delays:
-        return replace(plan, relayed=every_cable(plan))
+        return replace(plan, relayed=all_link_ends(plan))
     whole = LiveScenario(variant=variant, at_rest=False).plan()
     return replace(plan, relayed=whole.relayed)
 
@@ -103,7 +103,7 @@ def _summary(lab: str, plan: Plan, variant: LoadedVariant) -> str:
     """Return a summary of the lab, suggested commands, and the scenario's timeline steps."""
     nodes = tuple(host.name for host in plan.nodes if not host.node)
     switches = tuple(dict.fromkeys(switch.chassis for switch in plan.switches if not switch.is_bond))
-    lines = [f"{lab} is up: {listed(nodes)} on {listed(switches)}", ways_in(lab, nodes)]
+    lines = [f"{lab} is up: {format_names(nodes)} on {format_names(switches)}", usage_hints(lab, nodes)]
     steps = [variant.text(("timeline", number), leave_out=frozenset({"at", "name"}))
              for number in range(len(variant.scenario.timeline))]  # fmt: skip
     if steps:

@@ -21,11 +21,16 @@ from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
 from multicast_harness.diagnostics.diagnosis._review import review
 from multicast_harness.diagnostics.diagnosis.diagnose import certainty
 from multicast_harness.diagnostics.diagnosis.facts import Members
-from multicast_harness.diagnostics.diagnosis.formatting import cause_data, fact_data, in_words, places
+from multicast_harness.diagnostics.diagnosis.formatting import (
+    cause_data,
+    describe_fact,
+    fact_data,
+    format_locations,
+)
 from multicast_harness.errors import ExitCode
 from multicast_harness.ingest.outputs.base._log_lines import is_log_line
-from multicast_harness.ingest.outputs.base.text import Line, lines_of
-from multicast_harness.ingest.outputs.read import Reading, Section, read, together
+from multicast_harness.ingest.outputs.base.text import Line, numbered_lines
+from multicast_harness.ingest.outputs.read import ParsedOutput, Section, read, resolve_omping_hosts
 from multicast_harness.reporting.text.colour import Painter
 from multicast_harness.scenario.source.decoding import decode
 
@@ -70,7 +75,7 @@ Examples:
 class _Result:
     """A diagnosis and its scope. ``quotes`` holds the redacted lines of each file that has lines to quote."""
 
-    readings: tuple[Reading, ...]
+    readings: tuple[ParsedOutput, ...]
     causes: tuple[Cause, ...]
     verdict: str
     checked: tuple[str, ...]
@@ -108,7 +113,7 @@ def command(files: tuple[str, ...], wants_json: bool, wants_all: bool) -> ExitCo
 
 def _diagnose(texts: Sequence[tuple[str, str]]) -> _Result:
     """Diagnose a sequence of (file name, text) pairs."""
-    readings = together(tuple(read(text, source) for source, text in texts))
+    readings = resolve_omping_hosts(tuple(read(text, source) for source, text in texts))
     facts = tuple(fact for reading in readings for fact in reading.facts)
     gaps = tuple(gap for reading in readings for gap in reading.gaps)
     causes = diagnose(facts)
@@ -138,7 +143,7 @@ def _redacted(source: str, text: str, quoted: Container[tuple[str, int]]) -> lis
     """Redact a file. Log lines are independent of each other, so those that are not quoted are skipped."""
     return redact_lines(
         line.text if (source, line.number) in quoted or not is_log_line(line.text) else ""
-        for line in lines_of(text)
+        for line in numbered_lines(text)
     )
 
 
@@ -162,7 +167,7 @@ def _importance(entry: Assumption) -> tuple[bool, str, int]:
     return entry.kind is AssumptionKind.NOT_PARSED, entry.file, entry.line
 
 
-def _recognised(readings: Sequence[Reading]) -> bool:
+def _recognised(readings: Sequence[ParsedOutput]) -> bool:
     return any(reading.sections for reading in readings)
 
 
@@ -254,7 +259,7 @@ def _unexplained_lines(entries: Sequence[Assumption], *, wants_all: bool) -> Ite
         yield f"  and {omitted} more; use --all to list them"
 
 
-def _reading_lines(reading: Reading, *, wants_all: bool) -> Iterator[str]:
+def _reading_lines(reading: ParsedOutput, *, wants_all: bool) -> Iterator[str]:
     yield reading.source or "standard input"
     for section in reading.sections:
         of = f" of {section.host}" if section.host else ""
@@ -271,7 +276,7 @@ def _fact_lines(section: Section, *, wants_all: bool) -> Iterator[str]:
     shown = ordered if wants_all else ordered[:_MAX_FACTS]
     for fact in shown:
         where = f"{fact.where}: " if fact.where not in {"", section.host} else ""
-        yield f"      {where}{in_words(fact)}"
+        yield f"      {where}{describe_fact(fact)}"
     if len(shown) < len(ordered):
         yield f"      and {len(ordered) - len(shown)} more facts; use --all to list them"
 
@@ -307,7 +312,7 @@ def _cause_lines(number: int, cause: Cause) -> Iterator[str]:
 
 
 def _where(evidence: Evidence) -> str:
-    found = places(evidence.facts)
+    found = format_locations(evidence.facts)
     return ", ".join(found[:4]) + (f" and {len(found) - 4} more" if len(found) > 4 else "")
 
 

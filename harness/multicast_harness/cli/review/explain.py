@@ -19,7 +19,7 @@ from multicast_harness.engine.runner.dispatch import observe
 from multicast_harness.engine.runner.folder import PLAN, check_folder
 from multicast_harness.errors import ExitCode
 from multicast_harness.plan.types.model import Cast, Plan, PlanStream
-from multicast_harness.plan.workloads.probe_replies import answers_of
+from multicast_harness.plan.workloads.probe_replies import all_reply_streams
 from multicast_harness.reporting.text import explanation_data
 from multicast_harness.scenario.source import closest
 from multicast_harness.scenario.source.duration import parse
@@ -162,7 +162,7 @@ def _check_host(plan: Plan, name: str, option: str) -> None:
 
 def _stream(plan: Plan, sender: str, group: str | None, name: str | None, cast: Cast) -> PlanStream:
     """Return the selected stream. If several match, prefer the one that ``sender`` sends."""
-    streams = [stream for stream in (*plan.streams, *answers_of(plan)) if stream.cast is cast]
+    streams = [stream for stream in (*plan.streams, *all_reply_streams(plan)) if stream.cast is cast]
     if not streams:
         raise click.UsageError(f"{plan.name} has no {cast.value} streams")
     if name is not None:

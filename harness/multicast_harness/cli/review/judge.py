@@ -12,7 +12,7 @@ from multicast_harness.cli.shared.results import Results
 from multicast_harness.cli.shared.selection import variants
 from multicast_harness.engine.runner import plan_file
 from multicast_harness.engine.runner.folder import PLAN, SOURCE, check_folder
-from multicast_harness.engine.runner.stored_runs import judged
+from multicast_harness.engine.runner.stored_runs import evaluate_folder
 from multicast_harness.errors import ExitCode
 from multicast_harness.plan.build import build
 from multicast_harness.plan.types.model import Plan
@@ -49,7 +49,7 @@ def command(
     if other or scenario:
         plan = _other_expectations(plan, run, other or plan.variant, scenario)
     results = Results(wants_json=wants_json, quiet=False, all_assumptions=all_assumptions)
-    results.add(judged(plan, run).outcome)
+    results.add(evaluate_folder(plan, run).outcome)
     return results.finish()
 
 

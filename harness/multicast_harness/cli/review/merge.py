@@ -14,7 +14,7 @@ import click
 
 from multicast_harness._output import is_same_file
 from multicast_harness.cli.shared._inputs import beside, run_inputs
-from multicast_harness.cli.shared.results import counted, gravest
+from multicast_harness.cli.shared.results import format_counts, most_severe
 from multicast_harness.errors import ExitCode
 from multicast_harness.reporting.html import target
 from multicast_harness.reporting.html.grid import Result
@@ -23,8 +23,8 @@ from multicast_harness.reporting.text._assumptions import overview
 from multicast_harness.workflows.sharding import durations
 from multicast_harness.workflows.sharding._search import Search, search
 from multicast_harness.workflows.sharding.junit import KIND, junit
-from multicast_harness.workflows.sharding.merge import Merged, merge
-from multicast_harness.workflows.sharding.record import NAME, Ran, files
+from multicast_harness.workflows.sharding.merge import MergedResults, merge
+from multicast_harness.workflows.sharding.record import NAME, RunResult, files
 
 _HELP = """Merge the results of jobs that ran with --shard into one HTML report and one JUnit file.
 
@@ -98,7 +98,7 @@ def command(
     runs = [*_errors(found.unusable), *merged.ran]
     target.write(report(list(map(_for_page, runs))), page, option="-o")
     target.write(junit(runs), xml, KIND, option="--junit")
-    code = gravest(merged.exit_codes)
+    code = most_severe(merged.exit_codes)
     if wants_json:
         click.echo(json.dumps(_as_data(merged, code) | {"report": str(page), "junit": str(xml)}, indent=2))
     else:
@@ -135,7 +135,7 @@ def _check_outputs(page: Path, xml: Path, durations_file: Path | None, inputs: S
         )
 
 
-def _apply_strict(run: Ran) -> Ran:
+def _apply_strict(run: RunResult) -> RunResult:
     """Return the run as ``--strict`` evaluates it."""
     if run.exit_code is ExitCode.PASSED and run.state == "skipped":
         return replace(run, exit_code=ExitCode.UNVERIFIED)
@@ -154,10 +154,10 @@ def _unsharded(found: Search) -> list[str]:
     return [f"runs without --shard are not included: {found.unsharded[0]}{more}"]
 
 
-def _errors(unusable: Mapping[Path, str]) -> list[Ran]:
+def _errors(unusable: Mapping[Path, str]) -> list[RunResult]:
     """Represent unusable records as errors, so that the HTML and JUnit files do not show only passes."""
     return [
-        Ran(
+        RunResult(
             name=f"{path.as_posix()}::record",
             exit_code=ExitCode.BAD_INPUT,
             real_s=0.0,
@@ -169,7 +169,7 @@ def _errors(unusable: Mapping[Path, str]) -> list[Ran]:
     ]
 
 
-def _for_page(run: Ran) -> Run:
+def _for_page(run: RunResult) -> Run:
     """Return the run for the HTML report.
 
     A report of one or two runs evaluates their folders again. A folder does not record a skip, a comparison
@@ -180,7 +180,7 @@ def _for_page(run: Ran) -> Run:
     return Run(result=result, folder=run.folder if is_decided else None)
 
 
-def _print_results(merged: Merged) -> None:
+def _print_results(merged: MergedResults) -> None:
     """Print one line for each run that did not pass, and a summary of the assumptions."""
     for run in merged.made:
         if run.state != "passed":
@@ -189,21 +189,21 @@ def _print_results(merged: Merged) -> None:
         click.echo(line)
 
 
-def _print_summary(merged: Merged, unusable: int) -> None:
+def _print_summary(merged: MergedResults, unusable: int) -> None:
     """Print the problems, the warnings and the counts on stderr."""
     for line in (*merged.problems, *(f"warning: {warning}" for warning in merged.warnings)):
         click.echo(line, err=True)
     not_run = {"skipped", "missing"}
     by_state = Counter(run.state for run in merged.ran if run.result.state in not_run)
     counts = [
-        counted(run.exit_code for run in merged.ran if run.result.state not in not_run),
+        format_counts(run.exit_code for run in merged.ran if run.result.state not in not_run),
         *(f"{count} {state}" for state, count in sorted(by_state.items())),
         f"{unusable} unusable record{'s' if unusable > 1 else ''}" if unusable else "",
     ]
     click.echo(", ".join(filter(None, counts)), err=True)
 
 
-def _as_data(merged: Merged, code: ExitCode) -> dict[str, Any]:
+def _as_data(merged: MergedResults, code: ExitCode) -> dict[str, Any]:
     runs = [
         {
             "name": run.name,
@@ -220,7 +220,7 @@ def _as_data(merged: Merged, code: ExitCode) -> dict[str, Any]:
     return {"exit_code": int(code), "runs": runs, "problems": merged.problems, "warnings": merged.warnings}
 
 
-def _store_durations(merged: Merged, file: Path) -> str:
+def _store_durations(merged: MergedResults, file: Path) -> str:
     """Store the durations of the runs that completed. Return an error message, or an empty string."""
     completed = {"passed", "failed", "inconclusive", "unverified"}
-    return durations.enter(file, {run.name: run.real_s for run in merged.ran if run.state in completed})
+    return durations.store(file, {run.name: run.real_s for run in merged.ran if run.state in completed})

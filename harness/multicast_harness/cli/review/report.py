@@ -111,7 +111,7 @@ def _loaded(runs: tuple[Path, ...], mask: Mask | None) -> Iterator[Run]:
     run_folders = tuple(dict.fromkeys(folder for run in runs for folder in folders(run)))
     line = ProgressLine(sys.stderr, len(run_folders))
     for number, folder in enumerate(run_folders):
-        line.reach(number, folder.name)
+        line.set_progress(number, folder.name)
         try:
             found = load(folder)
         except ScenarioError as error:

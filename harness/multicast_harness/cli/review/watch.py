@@ -15,13 +15,13 @@ from multicast_harness.analysis.verdicts.judge import judge
 from multicast_harness.cli.shared.results import Results
 from multicast_harness.cli.shared.selection import Overrides, plans, variants, warn
 from multicast_harness.engine.runner import backends, plan_file
-from multicast_harness.engine.runner.folder import DEFAULT_PARENT, PLAN, RECORDS, check_folder, is_held
+from multicast_harness.engine.runner.folder import DEFAULT_PARENT, PLAN, RECORDS, check_folder, is_locked
 from multicast_harness.engine.runner.predict import predict
 from multicast_harness.engine.runner.session import RunRequest
 from multicast_harness.errors import ExitCode
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.reporting.timeline.builder import tell
-from multicast_harness.reporting.timeline.model import Story
+from multicast_harness.reporting.timeline.builder import build_timeline
+from multicast_harness.reporting.timeline.model import RunTimeline
 from multicast_harness.reporting.tui.keyboard import Keyboard
 from multicast_harness.reporting.tui.lines import printable
 
@@ -103,13 +103,13 @@ def _one_plan(argument: str, overrides: Overrides) -> Plan:
 def _watch_folder(run: Path, *, plain: bool, pace: float | None) -> ExitCode:
     check_folder(run)
     plan = plan_file.load(run / PLAN)
-    if is_held(run):
-        from multicast_harness.reporting.tui.feeds import Growing  # noqa: PLC0415  needed only for a run in progress
+    if is_locked(run):
+        from multicast_harness.reporting.tui.feeds import FolderFeed  # noqa: PLC0415  needed only for a run in progress
 
-        _follow(Growing(plan, run), plain=plain)
+        _follow(FolderFeed(plan, run), plain=plain)
         return ExitCode.PASSED
     records = read(run)
-    _show(plan, tell(plan, records, judge(plan, records)), plain=plain, pace=pace)
+    _show(plan, build_timeline(plan, records, judge(plan, records)), plain=plain, pace=pace)
     return ExitCode.PASSED
 
 
@@ -117,16 +117,16 @@ def _watch_prediction(plan: Plan, backend: str, *, plain: bool, pace: float | No
     prediction = predict(plan, backend=backend)
     outcome = prediction.outcome
     if outcome.error is None and not outcome.interrupted:
-        _show(plan, tell(plan, prediction.records, outcome.verdicts), plain=plain, pace=pace)
+        _show(plan, build_timeline(plan, prediction.records, outcome.verdicts), plain=plain, pace=pace)
     results = Results(wants_json=False, quiet=False)
     results.add(outcome)
     return results.finish()
 
 
 def _watch_lab(request: RunRequest, *, plain: bool) -> ExitCode:
-    from multicast_harness.reporting.tui.feeds import OwnRun  # noqa: PLC0415  loads the rendering libraries
+    from multicast_harness.reporting.tui.feeds import LabFeed  # noqa: PLC0415  loads the rendering libraries
 
-    with OwnRun(request) as run:
+    with LabFeed(request) as run:
         if not _follow(run, plain=plain) or run.outcome is None:
             raise KeyboardInterrupt
     results = Results(wants_json=False, quiet=False)
@@ -141,18 +141,18 @@ def _follow(feed: Feed, *, plain: bool) -> bool:
     from multicast_harness.reporting.tui import watch  # noqa: PLC0415
 
     if plain:
-        watch.follow_plainly(feed, click.echo)
+        watch.follow_as_text(feed, click.echo)
         return True
     with Keyboard(sys.stdin.fileno()) as keyboard:
         return watch.follow(feed, keyboard)
 
 
-def _show(plan: Plan, story: Story, *, plain: bool, pace: float | None) -> None:
+def _show(plan: Plan, story: RunTimeline, *, plain: bool, pace: float | None) -> None:
     """Replay a finished run, or print its events in plain mode."""
     from multicast_harness.reporting.tui import watch  # noqa: PLC0415
 
     if plain:
-        watch.say_all(story, click.echo)
+        watch.print_remaining(story, click.echo)
         click.echo(printable(story.answer))
         return
     with Keyboard(sys.stdin.fileno()) as keyboard:

@@ -12,7 +12,7 @@ from multicast_harness.reporting.html.grid import result_of
 from multicast_harness.reporting.text.outcomes import text
 from multicast_harness.workflows.sharding.durations import name_of
 from multicast_harness.workflows.sharding.junit import KIND, junit
-from multicast_harness.workflows.sharding.record import Ran
+from multicast_harness.workflows.sharding.record import RunResult
 
 _OPTION = "--junit"
 
@@ -25,7 +25,7 @@ def check_junit(file: Path) -> None:
 def write_junit(outcomes: Iterable[Outcome], backend: str, file: Path) -> None:
     """Write one test case for each outcome. Raises HostError."""
     cases = [
-        Ran(
+        RunResult(
             name=name_of(outcome.plan, backend),
             exit_code=outcome.exit_code,
             real_s=outcome.real_s,

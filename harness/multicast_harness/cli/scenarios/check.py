@@ -9,9 +9,9 @@ from pathlib import Path
 import click
 
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option
-from multicast_harness.cli.shared.selection import existing, warn
+from multicast_harness.cli.shared.selection import find_scenario_files, warn
 from multicast_harness.engine.runner import backends
-from multicast_harness.engine.runner.limit_locations import refuse
+from multicast_harness.engine.runner.limit_locations import check_supported
 from multicast_harness.errors import ExitCode, Problem, ScenarioError
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.types.model import Plan
@@ -44,7 +44,7 @@ Examples:
 def command(paths: tuple[Path, ...], backend: str, quiet: bool, all_assumptions: bool = False) -> ExitCode:
     """Check files and folders."""
     problems: list[Problem] = []
-    found = [file for path in paths for file in existing(path)]
+    found = [file for path in paths for file in find_scenario_files(path)]
     used: dict[str, tuple[Profile, list[Path]]] = {}
     for file in found:
         try:
@@ -80,7 +80,7 @@ def _plans(file: Path, backend: str) -> tuple[Plan, ...]:
     problems: list[Problem] = []
     for plan in plans:
         try:
-            refuse(plan, backends.create(backend))
+            check_supported(plan, backends.create(backend))
         except ScenarioError as error:
             problems.extend(error.problems)
     if problems:

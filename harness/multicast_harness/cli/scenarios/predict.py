@@ -13,9 +13,9 @@ from multicast_harness.cli.shared._assumption_options import all_assumptions_opt
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.cli.shared.results import Results
 from multicast_harness.cli.shared.selection import Overrides, plans, variants, warn
-from multicast_harness.engine.batch.processes import answers, in_turn
+from multicast_harness.engine.batch.processes import answers, in_index_order
 from multicast_harness.engine.runner import backends
-from multicast_harness.engine.runner.events import Entered, Finished, ignore
+from multicast_harness.engine.runner.events import Finished, PhaseEntered, ignore
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.predict import predict
 from multicast_harness.errors import ExitCode
@@ -82,9 +82,9 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     )
     line = ProgressLine(sys.stderr, len(chosen), quiet=quiet)
     backends.preload(backends.MODEL)
-    found = in_turn(answers(answer, len(chosen), jobs=None if folder is None else 1))
+    found = in_index_order(answers(answer, len(chosen), jobs=None if folder is None else 1))
     for plan in chosen:
-        line.listen(Entered(key=_key(plan), phase="predict", real_s=0.0))
+        line.listen(PhaseEntered(key=_key(plan), phase="predict", real_s=0.0))
         try:
             outcome = replace(next(found), plan=plan)
         except KeyboardInterrupt:

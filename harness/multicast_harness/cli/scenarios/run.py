@@ -8,18 +8,18 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness.cli.scenarios.run_records import Ledger, as_shard
+from multicast_harness.cli.scenarios.run_records import RunBookkeeper, parse_shard_option
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option, strict_option
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.cli.shared.results import Results
-from multicast_harness.cli.shared.selection import Overrides, capture, captures_of, plans, variants, warn
+from multicast_harness.cli.shared.selection import Overrides, capture, plans, resolve_captures, variants, warn
 from multicast_harness.engine.runner import backends
 from multicast_harness.engine.runner.dispatch import Runs
-from multicast_harness.engine.runner.events import Event, Held
+from multicast_harness.engine.runner.events import Event, LabLeftRunning
 from multicast_harness.engine.runner.folder import DEFAULT_PARENT
-from multicast_harness.engine.runner.session import RunRequest, two
+from multicast_harness.engine.runner.session import RunRequest, order_backends
 from multicast_harness.errors import ExitCode
-from multicast_harness.net.sockets.termination_signals import signals_held
+from multicast_harness.net.sockets.termination_signals import signals_blocked
 
 if TYPE_CHECKING:
     from multicast_harness.workflows.sharding.partition import Shard
@@ -98,7 +98,7 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     help="Also write the results as a JUnit XML file.",
 )  # fmt: skip
 @click.option(
-    "--shard", metavar="NUMBER/TOTAL", callback=as_shard,
+    "--shard", metavar="NUMBER/TOTAL", callback=parse_shard_option,
     help="Split the runs into TOTAL shards of similar duration, one per CI job, and run shard NUMBER.",
 )  # fmt: skip
 @click.option(
@@ -143,11 +143,11 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
             "--hold cannot be combined with --compare, because a comparison needs a finished run"
         )
     captures = tuple(capture(text) for text in ports)
-    ledger = Ledger(folder, durations, shard, compare=compare, strict=strict)
+    ledger = RunBookkeeper(folder, durations, shard, compare=compare, strict=strict)
     found = plans(variants(files, names), Overrides(seed=seed, speed=speed))
     if not found:
         return ExitCode.NOTHING
-    chosen = ledger.own({f"{plan.file}::{plan.variant}": plan for plan in found}, backend)
+    chosen = ledger.select_for_shard({f"{plan.file}::{plan.variant}": plan for plan in found}, backend)
     if not quiet:
         warn(chosen.values())
     results = Results(
@@ -169,7 +169,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
             plan=plan,
             backend=lab,
             parent=ledger.folder,
-            captures=captures_of(plan, captures),
+            captures=resolve_captures(plan, captures),
             hold=hold,
             compare=other,
             compare_leads=leads,
@@ -181,8 +181,8 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     def listen(event: Event) -> None:
         line.listen(event)
         ledger.listen(event)
-        if isinstance(event, Held):
-            results.tell_held(event)
+        if isinstance(event, LabLeftRunning):
+            results.report_held(event)
 
     ended = _run(requests, Runs(jobs=jobs, listen=listen), line, results)
     ledger.close()
@@ -198,9 +198,9 @@ def _write_page(html: Path | None, results: Results) -> None:
     """Write the HTML report, if one was requested."""
     if html is not None:
         from multicast_harness.reporting.html import target  # noqa: PLC0415  needed only with --html
-        from multicast_harness.reporting.html.report import of_outcomes  # noqa: PLC0415
+        from multicast_harness.reporting.html.report import report_for_outcomes  # noqa: PLC0415
 
-        target.write(of_outcomes(results.outcomes), html, option="--html")
+        target.write(report_for_outcomes(results.outcomes), html, option="--html")
         click.echo(f"report: {html}", err=True)
 
 
@@ -223,7 +223,7 @@ def _backend_pair(backend: str, compare: str) -> tuple[str, str, bool]:
     Raises UsageError if the two cannot be compared.
     """
     try:
-        return two(backend, compare)
+        return order_backends(backend, compare)
     except ValueError as error:
         raise click.BadParameter(str(error), param_hint="--compare") from error
 
@@ -246,7 +246,7 @@ def _run(requests: dict[str, RunRequest], runs: Runs, line: ProgressLine, result
     waiting = list(requests)
     with runs:
         try:
-            with signals_held():  # every run must have an outcome after an interrupt
+            with signals_blocked():  # every run must have an outcome after an interrupt
                 for key, request in requests.items():
                     runs.submit(key, request)
             while waiting:

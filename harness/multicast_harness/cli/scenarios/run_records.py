@@ -17,24 +17,24 @@ from multicast_harness.engine.runner.events import Event, Finished
 from multicast_harness.plan.types.model import Plan
 
 if TYPE_CHECKING:
-    from multicast_harness.workflows.sharding.durations import Measured
-    from multicast_harness.workflows.sharding.local_shard import Part
+    from multicast_harness.workflows.sharding.durations import DurationRecorder
+    from multicast_harness.workflows.sharding.local_shard import LocalShard
     from multicast_harness.workflows.sharding.partition import Shard
 
 
-def as_shard(_context: click.Context, _option: click.Parameter, text: str | None) -> Shard | None:
+def parse_shard_option(_context: click.Context, _option: click.Parameter, text: str | None) -> Shard | None:
     """Parse the ``--shard`` option. Raises BadParameter."""
     if text is None:
         return None
-    from multicast_harness.workflows.sharding.partition import shard  # noqa: PLC0415  needed only with --shard
+    from multicast_harness.workflows.sharding.partition import parse_shard  # noqa: PLC0415  needed only with --shard
 
     try:
-        return shard(text)
+        return parse_shard(text)
     except ValueError as error:
         raise click.BadParameter(str(error)) from error
 
 
-class Ledger:
+class RunBookkeeper:
     """Records the runs of one command as they finish. ``folder`` is the parent of their run folders."""
 
     def __init__(
@@ -56,20 +56,20 @@ class Ledger:
         self._strict = strict
         self._names: dict[str, str] = {}
         """The names of the recorded runs, by key."""
-        self._measured: Measured | None = None
-        self._part: Part | None = None
+        self._measured: DurationRecorder | None = None
+        self._part: LocalShard | None = None
         if chosen is not None:
-            from multicast_harness.workflows.sharding.local_shard import Part  # noqa: PLC0415  needed only with --shard
+            from multicast_harness.workflows.sharding.local_shard import LocalShard  # noqa: PLC0415  needed only with --shard
 
-            self._part = Part(chosen, folder, compare=compare, strict=strict)
-            self._part.recorder.forget()
+            self._part = LocalShard(chosen, folder, compare=compare, strict=strict)
+            self._part.recorder.mark_pending()
             self.folder = self._part.folder
         elif file is not None:
-            from multicast_harness.workflows.sharding.durations import Measured  # noqa: PLC0415  rarely needed
+            from multicast_harness.workflows.sharding.durations import DurationRecorder  # noqa: PLC0415  rarely needed
 
-            self._measured = Measured(file)
+            self._measured = DurationRecorder(file)
 
-    def own(self, selection: dict[str, Plan], backend: str) -> dict[str, Plan]:
+    def select_for_shard(self, selection: dict[str, Plan], backend: str) -> dict[str, Plan]:
         """Return the part of the selection that this shard runs, by key, and print a summary of it."""
         if self._part is None and self._measured is None:
             return selection
@@ -79,7 +79,7 @@ class Ledger:
         if self._part is None:
             return selection
         runs = {name: (selection[key], backend) for key, name in self._names.items()}
-        self._part.take(runs, durations.read(self._file))
+        self._part.assign(runs, durations.read(self._file))
         click.echo(self._part.told, err=True)
         return {key: plan for key, plan in selection.items() if self._names[key] in self._part.own}
 

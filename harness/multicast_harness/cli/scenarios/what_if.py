@@ -9,17 +9,17 @@ import sys
 import click
 
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option
-from multicast_harness.cli.shared.prediction_options import Predicting, prediction_options
+from multicast_harness.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.cli.shared.selection import variants
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import ExitCode
 from multicast_harness.reporting.text._assumptions import overview
 from multicast_harness.workflows.what_if import table
 from multicast_harness.workflows.what_if.answer import Row, answers
 from multicast_harness.workflows.what_if.question import OPTION, Question, Setting, read_axes
 
-MOST_SETTINGS = 10_000
+MAX_COMBINATIONS = 10_000
 _MAX_REJECTIONS = 10
 _EXAMPLES = """Predict a scenario with every combination of settings, and show which expectations are met.
 
@@ -72,7 +72,7 @@ show "refused" and the exit code is 4.
     show_default=True,
     help="Output format.",
 )
-@click.option("--all", "wants_all", is_flag=True, help=f"Allow more than {MOST_SETTINGS} combinations.")
+@click.option("--all", "wants_all", is_flag=True, help=f"Allow more than {MAX_COMBINATIONS} combinations.")
 @all_assumptions_option
 @prediction_options
 def command(
@@ -80,7 +80,7 @@ def command(
     vary: tuple[str, ...],
     form: str,
     wants_all: bool,
-    predicting: Predicting,
+    predicting: PredictionOptions,
     all_assumptions: bool = False,
 ) -> ExitCode:
     """Predict every combination of settings."""
@@ -89,11 +89,11 @@ def command(
     if not questions:
         return ExitCode.NOTHING
     for question in questions:
-        question.examine()
+        question.validate()
     size = sum(question.size for question in questions)
-    if size > MOST_SETTINGS and not wants_all:
+    if size > MAX_COMBINATIONS and not wants_all:
         raise click.UsageError(
-            f"{size} combinations exceed the limit of {MOST_SETTINGS}; use --all to predict them anyway, "
+            f"{size} combinations exceed the limit of {MAX_COMBINATIONS}; use --all to predict them anyway, "
             "or shorten the ranges with steps such as 2..64/2 or 2..64*2"
         )
     with predicting.campaign() as campaign:
@@ -104,10 +104,10 @@ def command(
 
 
 def _predict_all(
-    questions: list[Question], line: ProgressLine, campaign: Campaign
-) -> tuple[list[table.Answered], ExitCode]:
+    questions: list[Question], line: ProgressLine, campaign: Batch
+) -> tuple[list[table.ResultTable], ExitCode]:
     """Run all predictions. On Ctrl-C, return the results so far."""
-    found: list[table.Answered] = []
+    found: list[table.ResultTable] = []
     done = 0
     code = ExitCode.PASSED
     for question in questions:
@@ -116,10 +116,10 @@ def _predict_all(
             for row in answers(question, by=campaign):
                 rows.append(row)
                 done += 1
-                line.reach(done, f"{question.variant.name} {_shown(question, row.setting)}")
+                line.set_progress(done, f"{question.variant.name} {_shown(question, row.setting)}")
         except KeyboardInterrupt:
             code = ExitCode.INTERRUPTED
-        found.append(table.Answered(question=question, rows=tuple(rows)))
+        found.append(table.ResultTable(question=question, rows=tuple(rows)))
         if code is ExitCode.INTERRUPTED:
             break
     line.clear()
@@ -131,7 +131,7 @@ def _predict_all(
     return found, code
 
 
-def _print(found: list[table.Answered], form: str, *, all_assumptions: bool) -> None:
+def _print(found: list[table.ResultTable], form: str, *, all_assumptions: bool) -> None:
     match form:
         case "csv":
             click.echo(table.as_csv(found), nl=False)
@@ -151,7 +151,7 @@ def _print(found: list[table.Answered], form: str, *, all_assumptions: bool) -> 
             click.echo("\n\n".join(shown))
 
 
-def _report_rejections(found: list[table.Answered], code: ExitCode) -> ExitCode:
+def _report_rejections(found: list[table.ResultTable], code: ExitCode) -> ExitCode:
     """Print each distinct reason for rejecting a combination, and return the exit code."""
     reasons: dict[str, str] = {}
     for answered in found:

@@ -7,7 +7,7 @@ from dataclasses import asdict
 
 import click
 
-from multicast_harness.engine.host_checks import Finding, findings
+from multicast_harness.engine.host_checks import Finding, run_host_checks
 from multicast_harness.engine.kernels._support import require_supported_host
 from multicast_harness.errors import ExitCode, HostError
 
@@ -31,7 +31,7 @@ Examples:
 @click.option("--json", "wants_json", is_flag=True, help="Print the result as a JSON list.")
 def command(wants_json: bool) -> ExitCode:
     """Check this host."""
-    found = findings()
+    found = run_host_checks()
     if wants_json:
         click.echo(json.dumps([asdict(finding) for finding in found], indent=2))
     else:

@@ -65,7 +65,7 @@ def show() -> ExitCode:
     return ExitCode.PASSED
 
 
-def _throttled(line: ProgressLine) -> building.Tell:
+def _throttled(line: ProgressLine) -> building.ProgressCallback:
     """Return a progress callback that is throttled to the refresh interval of ``line``."""
     shown_s = -math.inf
 

@@ -10,12 +10,12 @@ from pathlib import Path
 import click
 
 from multicast_harness.analysis.observations.record import read
-from multicast_harness.cli.setup.profiles import named
+from multicast_harness.cli.setup.profiles import load_profile
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.engine.runner import backends
 from multicast_harness.engine.runner.pool import Pool
 from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import ExitCode, HarnessError, LabError, unwritten
+from multicast_harness.errors import ExitCode, HarnessError, LabError, write_error
 from multicast_harness.reporting.text import outcomes
 from multicast_harness.scenario import profiles
 from multicast_harness.scenario.profiles import Profile
@@ -61,13 +61,13 @@ def command(
     """Run every situation for every profile and print the results."""
     if wants_markdown and wants_json:
         raise click.UsageError("--markdown cannot be combined with --json")
-    wanted = {_reference(name): named(name) for name in names or profiles.names()}
+    wanted = {_reference(name): load_profile(name) for name in names or profiles.names()}
     with tempfile.TemporaryDirectory(prefix="mcast-platforms-") as temporary:
         folder = Path(temporary) if keep is None else keep
         try:
             folder.mkdir(parents=True, exist_ok=True)
         except OSError as error:
-            raise unwritten(folder, error, option="--keep DIR") from error
+            raise write_error(folder, error, option="--keep DIR") from error
         rows = _run(wanted, folder, jobs)
     if wants_json:
         click.echo(json.dumps(table.data(rows), indent=2))

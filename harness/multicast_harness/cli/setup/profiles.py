@@ -89,7 +89,7 @@ def command(name: str | None, wants_json: bool, wants_yaml: bool) -> ExitCode:
     if wants_yaml:
         if name is None or wants_json:
             raise click.UsageError("--yaml requires a profile NAME and cannot be combined with --json")
-        shipped = FOLDER / f"{named(name).name}.yaml"
+        shipped = FOLDER / f"{load_profile(name).name}.yaml"
         file = Path(name) if profiles.is_file(name) else shipped
         click.echo(file.read_text(encoding="utf-8"), nl=False)
         return ExitCode.PASSED
@@ -99,13 +99,13 @@ def command(name: str | None, wants_json: bool, wants_yaml: bool) -> ExitCode:
             json.dumps([_as_json(profile) for profile in found], indent=2) if wants_json else _table(found)
         )
     else:
-        profile = named(name)
+        profile = load_profile(name)
         output = json.dumps(_as_json(profile), indent=2) if wants_json else "\n".join(_described(profile))
     click.echo(output)
     return ExitCode.PASSED
 
 
-def named(name: str) -> Profile:
+def load_profile(name: str) -> Profile:
     """Load a profile by name or from a custom file. Raises UsageError or ScenarioError."""
     if profiles.is_file(name):
         return profiles.read_profile(Path(name))
@@ -176,7 +176,10 @@ def _lines(profile: Profile, settings: Sequence[str], sources: list[str]) -> Ite
             sources.append(origin.source)
         number = "" if origin.inherited_from else f"[{sources.index(origin.source) + 1}]"
         value, fixed = _shown(profile, setting), "  fixed" if origin.fixed else ""
-        yield f"{setting.removeprefix(_SECTION):{widest}}  {value:12}  {number:4}  {origin.standing}{fixed}"
+        yield (
+            f"{setting.removeprefix(_SECTION):{widest}}  {value:12}  "
+            f"{number:4}  {origin.verification_status}{fixed}"
+        )
 
 
 def _as_json(profile: Profile) -> dict[str, object]:

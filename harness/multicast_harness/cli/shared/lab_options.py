@@ -22,9 +22,9 @@ def lab_option(command: Command) -> Command:
     return click.option("--lab", metavar="NAME", help=text)(command)
 
 
-def chosen(name: str | None) -> str:
+def select_lab(name: str | None) -> str:
     """Return the name of the selected lab. Raises HarnessError."""
-    return client.choose(name)
+    return client.select_lab(name)
 
 
 def environment(**more: str) -> dict[str, str]:
@@ -34,7 +34,7 @@ def environment(**more: str) -> dict[str, str]:
     return {**os.environ, "PATH": os.pathsep.join(paths), **more}
 
 
-def ways_in(lab: str, nodes: tuple[str, ...]) -> str:
+def usage_hints(lab: str, nodes: tuple[str, ...]) -> str:
     """Return suggested next commands, one per line. They include ``--lab`` if other labs are running."""
     which = f"--lab {lab} " if addresses.names() not in {(), (lab,)} else ""
     node = nodes[0] if nodes else NODE

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from multicast_harness.engine.batch.cache import Cache
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner import backends
 
 if TYPE_CHECKING:
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Predicting:
+class PredictionOptions:
     """The options of :func:`prediction_options`."""
 
     jobs: int | None
@@ -27,7 +27,7 @@ class Predicting:
     no_cache: bool
 
     @contextmanager
-    def campaign(self) -> Iterator[Campaign]:
+    def campaign(self) -> Iterator[Batch]:
         """Provide a batch executor.
 
         If the batch is aborted, report whether a rerun can resume from the cache.
@@ -37,7 +37,7 @@ class Predicting:
         backends.preload(backends.MODEL)
         cache = None if self.no_cache else Cache()
         with _cluster(self.dask) if self.dask is not None else nullcontext() as cluster:
-            campaign = Campaign(jobs=self.jobs, cluster=cluster, cache=cache)
+            campaign = Batch(jobs=self.jobs, cluster=cluster, cache=cache)
             try:
                 yield campaign
             finally:
@@ -73,7 +73,7 @@ def prediction_options(command: Callable[..., object]) -> Callable[..., object]:
             raise click.UsageError(
                 "--jobs cannot be combined with --dask, because --jobs applies only to this host"
             )
-        return command(*given, predicting=Predicting(jobs=jobs, dask=dask, no_cache=no_cache), **more)
+        return command(*given, predicting=PredictionOptions(jobs=jobs, dask=dask, no_cache=no_cache), **more)
 
     return with_options
 

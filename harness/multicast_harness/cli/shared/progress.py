@@ -10,7 +10,14 @@ import shutil
 import time
 from typing import TextIO, assert_never
 
-from multicast_harness.engine.runner.events import Entered, Event, Finished, Held, Progress, Queued
+from multicast_harness.engine.runner.events import (
+    Event,
+    Finished,
+    LabLeftRunning,
+    PhaseEntered,
+    Progress,
+    Queued,
+)
 
 _SILENT_S = 1.0
 _REDRAW_S = 0.1
@@ -37,11 +44,11 @@ class ProgressLine:
             case Queued():
                 if event.alone:
                     self._doing.pop(event.key, None)
-            case Entered():
+            case PhaseEntered():
                 self._doing[event.key] = event.phase
             case Progress():
                 self._doing[event.key] = f"{event.at_s:.0f} of {event.of_s:.0f} s"
-            case Held():
+            case LabLeftRunning():
                 self.clear()
             case Finished():
                 self._doing.pop(event.key, None)
@@ -50,7 +57,7 @@ class ProgressLine:
                 assert_never(event)
         self._show()
 
-    def reach(self, done: int, doing: str) -> None:
+    def set_progress(self, done: int, doing: str) -> None:
         """Set the completed count and the current item directly, for callers that have no events."""
         self._done, self._doing = done, {doing: "predict"}
         self._show()

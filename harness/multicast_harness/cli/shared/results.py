@@ -13,12 +13,12 @@ from dataclasses import replace
 import click
 
 from multicast_harness.assumptions import Assumption
-from multicast_harness.engine.runner.events import Held
+from multicast_harness.engine.runner.events import LabLeftRunning
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.errors import ExitCode
 from multicast_harness.reporting.text import outcomes
 from multicast_harness.reporting.text._assumptions import overview
-from multicast_harness.scenario.source.duration import taken
+from multicast_harness.scenario.source.duration import format_elapsed
 
 _MOST_SEVERE_FIRST = (
     ExitCode.INTERRUPTED,
@@ -98,15 +98,15 @@ class Results:
             outcome, colour=self._colour, all_assumptions=self._all_assumptions, same_as=same_as
         )
 
-    def tell_held(self, event: Held) -> None:
+    def report_held(self, event: LabLeftRunning) -> None:
         """Print the verdicts of a lab that is left running, and instructions for entering it."""
         if not self._wants_json:
             click.echo(self._text(self._with_options(event.outcome)))
             self._held.add(event.outcome.plan.name)
-        from multicast_harness.cli.shared.lab_options import ways_in  # noqa: PLC0415  needed only with --hold
+        from multicast_harness.cli.shared.lab_options import usage_hints  # noqa: PLC0415  needed only with --hold
 
         nodes = tuple(host.name for host in event.outcome.plan.nodes if not host.node)
-        ways = f"\n{ways_in(event.lab, nodes)}" if event.lab else ""
+        ways = f"\n{usage_hints(event.lab, nodes)}" if event.lab else ""
         click.echo(
             f"{event.doors.rstrip()}{ways}\nThe lab is still running. Press Ctrl-C to stop it.", err=True
         )
@@ -126,11 +126,15 @@ class Results:
         elif len(self._outcomes) > 1:
             took_s = time.monotonic() - self._began_s
             click.echo(
-                f"{counted(outcome.exit_code for outcome in self._outcomes)} in {taken(took_s)}", err=True
+                (
+                    f"{format_counts(outcome.exit_code for outcome in self._outcomes)} "
+                    f"in {format_elapsed(took_s)}"
+                ),
+                err=True,
             )
         if self.quiet and not self._wants_json:
             self._print_hidden_assumptions()
-        return gravest(outcome.exit_code for outcome in self._outcomes)
+        return most_severe(outcome.exit_code for outcome in self._outcomes)
 
     def _print_hidden_assumptions(self) -> None:
         """Summarise the assumptions of the passes that quiet mode did not print."""
@@ -140,13 +144,13 @@ class Results:
             click.echo(line, err=True)
 
 
-def gravest(codes: Iterable[ExitCode]) -> ExitCode:
+def most_severe(codes: Iterable[ExitCode]) -> ExitCode:
     """Return the most severe of these exit codes."""
     found = frozenset(codes)
     return next((code for code in _MOST_SEVERE_FIRST if code in found), ExitCode.NOTHING)
 
 
-def counted(codes: Iterable[ExitCode]) -> str:
+def format_counts(codes: Iterable[ExitCode]) -> str:
     """Format the number of runs per exit code, for example "3 passed, 1 failed"."""
     counts = Counter(codes)
     return ", ".join(

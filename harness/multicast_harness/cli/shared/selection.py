@@ -17,7 +17,7 @@ from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.plan.build import build, build_all
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import SUFFIX, LoadedVariant, examine, files
-from multicast_harness.scenario.ownership import is_ours, left_out
+from multicast_harness.scenario.ownership import describe_skipped_files, is_scenario_file
 from multicast_harness.scenario.source import closest
 
 
@@ -28,7 +28,7 @@ class Overrides:
     seed: int | None = None
     speed: float | None = None
 
-    def spoken_for(self, variant: LoadedVariant) -> LoadedVariant:
+    def mark_explicit(self, variant: LoadedVariant) -> LoadedVariant:
         """Return the variant, with its speed marked as explicitly set if the command line overrides it."""
         if self.speed is None:
             return variant
@@ -66,7 +66,7 @@ def variants(arguments: tuple[str, ...], names: tuple[str, ...]) -> tuple[Loaded
     for argument in arguments:
         path, variant = split(argument)
         wanted = (variant,) if variant else names
-        for file in existing(path):
+        for file in find_scenario_files(path):
             try:
                 loaded, form = examine(file)
                 if form:
@@ -86,7 +86,7 @@ def plans(chosen: tuple[LoadedVariant, ...], overrides: Overrides) -> tuple[Plan
     problems: list[Problem] = []
     for variant in chosen:
         try:
-            built.append(overrides.apply(build(overrides.spoken_for(variant))))
+            built.append(overrides.apply(build(overrides.mark_explicit(variant))))
         except ScenarioError as error:
             problems.extend(error.problems)
     if problems:
@@ -110,7 +110,7 @@ def capture(text: str) -> tuple[str, str]:
     return switch, port
 
 
-def captures_of(plan: Plan, captures: tuple[tuple[str, str], ...]) -> tuple[tuple[str, str], ...]:
+def resolve_captures(plan: Plan, captures: tuple[tuple[str, str], ...]) -> tuple[tuple[str, str], ...]:
     """Resolve the ports to capture. A port of a switch with VLANs is captured in each of its VLANs.
 
     Raises BadParameter if the plan has no such port.
@@ -135,7 +135,7 @@ def captures_of(plan: Plan, captures: tuple[tuple[str, str], ...]) -> tuple[tupl
     return tuple(found)
 
 
-def existing(path: Path) -> Iterator[Path]:
+def find_scenario_files(path: Path) -> Iterator[Path]:
     """Yield the file, or the harness's scenario files in the folder.
 
     If a ``scenarios/...`` path does not exist, the bundled scenario is used. This substitution and any
@@ -149,9 +149,9 @@ def existing(path: Path) -> Iterator[Path]:
     found = files((path,))
     if not found:
         click.echo(f"{path}: this folder has no files named *{SUFFIX}", err=True)
-    ours = tuple(file for file in found if is_ours(file))
+    ours = tuple(file for file in found if is_scenario_file(file))
     if others := [file for file in found if file not in ours]:
-        click.echo(left_out(others), err=True)
+        click.echo(describe_skipped_files(others), err=True)
     yield from ours
 
 

@@ -12,11 +12,16 @@ from dataclasses import dataclass, replace
 from multicast_harness.diagnostics.diagnosis import facts as f
 from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
 from multicast_harness.diagnostics.diagnosis.causes import Cause
-from multicast_harness.diagnostics.diagnosis.fact_index import Complaint, Pair
-from multicast_harness.diagnostics.diagnosis.firewalls import drops
-from multicast_harness.diagnostics.diagnosis.formatting import in_words
-from multicast_harness.diagnostics.diagnosis.patterns import GOOD_LOSS, MEMBERSHIP_S, Shape, pattern
-from multicast_harness.diagnostics.diagnosis.switch_findings import nobody_snoops
+from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex, ProbePair
+from multicast_harness.diagnostics.diagnosis.firewalls import drops_cluster_traffic
+from multicast_harness.diagnostics.diagnosis.formatting import describe_fact
+from multicast_harness.diagnostics.diagnosis.patterns import (
+    MEMBERSHIP_S,
+    NEGLIGIBLE_LOSS,
+    LossShape,
+    classify_loss,
+)
+from multicast_harness.diagnostics.diagnosis.switch_findings import find_snooping_disabled
 
 _SLOW_FACTOR = 10
 _SLOW_MARGIN_S = 0.02
@@ -88,7 +93,7 @@ class Review:
 
 def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap] = ()) -> Review:
     """Review a diagnosis. ``gaps`` are those that the parsers found."""
-    case = Complaint(facts)
+    case = FactIndex(facts)
     found = [*(_resolve(case, gap) for gap in gaps), *_fact_gaps(case, causes), *_open_subjects(case)]
     return Review(
         checked=tuple(dict.fromkeys(SUBJECTS[type(fact)] for fact in case.facts if type(fact) in SUBJECTS)),
@@ -97,7 +102,7 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
     )
 
 
-def slow_multicast(pair: Pair) -> str:
+def describe_slow_multicast(pair: ProbePair) -> str:
     """Describe multicast that is much slower than unicast. Return "" if it is not."""
     multicast_s, unicast_s = pair.multicast.mean_s, pair.unicast.mean_s if pair.unicast else None
     if multicast_s is None or unicast_s is None:
@@ -110,7 +115,7 @@ def slow_multicast(pair: Pair) -> str:
     )
 
 
-def _resolve(case: Complaint, gap: Gap) -> Gap:
+def _resolve(case: FactIndex, gap: Gap) -> Gap:
     """Use the other facts to classify a conditional gap as unexplained or not checked."""
     if gap.kind is GapKind.IF_BRIDGED:
         applies = _filters_bridged_frames(case)
@@ -121,7 +126,7 @@ def _resolve(case: Complaint, gap: Gap) -> Gap:
     return replace(gap, kind=GapKind.UNEXPLAINED if applies else GapKind.NOT_CHECKED)
 
 
-def _filters_bridged_frames(case: Complaint) -> bool:
+def _filters_bridged_frames(case: FactIndex) -> bool:
     """Return whether br_netfilter is enabled, or whether there is a bridge and its state is unknown."""
     settings = [fact for fact in case.all(f.KernelSetting) if fact.name in _BRIDGE_FILTERS.values()]
     if settings:
@@ -130,7 +135,7 @@ def _filters_bridged_frames(case: Complaint) -> bool:
     return has_ports or any(fact.linux for fact in case.all(f.Snooping))
 
 
-def _open_subjects(case: Complaint) -> Iterator[Gap]:
+def _open_subjects(case: FactIndex) -> Iterator[Gap]:
     types = dict.fromkeys(map(type, case.facts))
     subjects = [] if case.pairs else ["multicast delivery"]
     subjects += [CONTEXT[kind] for kind in types if kind in CONTEXT]
@@ -147,13 +152,13 @@ def _has_value(value: object) -> bool:
     return value is not None and value is not False and value != ""
 
 
-def _fact_gaps(case: Complaint, causes: Sequence[Cause]) -> Iterator[Gap]:
+def _fact_gaps(case: FactIndex, causes: Sequence[Cause]) -> Iterator[Gap]:
     """Yield a gap for each fact that indicates a problem and supports no reported fault."""
     faults = [cause for cause in causes if cause.kind.fault]
     cited = {fact for cause in faults for evidence in cause.supports for fact in evidence.facts}
     has_cited_event = any(isinstance(fact, f.TotemLogged) for fact in cited)
     for pair in case.pairs:
-        if slow := slow_multicast(pair):
+        if slow := describe_slow_multicast(pair):
             yield Gap(kind=GapKind.UNEXPLAINED, reason=slow, at=pair.multicast.at)
         if not cited.isdisjoint(pair.facts):
             cited.update(pair.facts)
@@ -169,14 +174,14 @@ def _fact_gaps(case: Complaint, causes: Sequence[Cause]) -> Iterator[Gap]:
 class _Symptoms:
     """Recognises the facts that indicate a problem."""
 
-    def __init__(self, case: Complaint) -> None:
+    def __init__(self, case: FactIndex) -> None:
         self._case = case
         self._queried_vlans = {querier.vlan for querier in case.queriers}
         self._unclear = set(case.unclear_vlans)
-        self._floods = nobody_snoops(case) is not None
-        self._knows_membership = any(switch.membership_s is not None for switch in case.snoops)
+        self._floods = find_snooping_disabled(case) is not None
+        self._knows_membership = any(switch.membership_s is not None for switch in case.snooping_switches)
         self._knows_interval = any(querier.interval_s for querier in case.queriers) or any(
-            switch.querier and switch.query_interval_s for switch in case.snoops
+            switch.querier and switch.query_interval_s for switch in case.snooping_switches
         )
 
     def of(self, fact: f.Fact) -> Gap | None:
@@ -184,13 +189,13 @@ class _Symptoms:
         if subject := self._out_of_scope(fact):
             return Gap(kind=GapKind.NOT_CHECKED, reason=subject)
         if isinstance(fact, f.HostFilter):
-            if drops(self._case, fact) is False:
+            if drops_cluster_traffic(self._case, fact) is False:
                 return None
-            reason = f"the firewall may drop {fact.what}"
+            reason = f"the firewall may drop {fact.traffic}"
         elif isinstance(fact, f.TrunkLacks):
             reason = f"{fact.port} does not carry VLAN {', '.join(fact.vlans)}, which has access ports"
         elif _is_abnormal(fact) or self._has_unusual_timers(fact):
-            reason = in_words(fact)
+            reason = describe_fact(fact)
         else:
             return None
         return Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=fact.at)
@@ -205,11 +210,11 @@ class _Symptoms:
                     subject = "IPv6 multicast" if fact.family is f.Family.MLD else "IPv4 multicast"
             case f.HostFilter(drops=f.Filtered.PROBE):
                 subject = "firewall rules for omping's default group"
-            case f.NoQuerier() if not case.here(fact.vlan) or fact in self._unclear:
+            case f.NoQuerier() if not case.may_be_cluster_vlan(fact.vlan) or fact in self._unclear:
                 subject = "VLANs that have no querier and are not known to carry cluster traffic"
             case f.NoQuerier() if fact.vlan in self._queried_vlans or self._floods:
                 subject = "whether every device receives queries"
-            case f.TrunkLacks() if not any(map(case.here, fact.vlans)):
+            case f.TrunkLacks() if not any(map(case.may_be_cluster_vlan, fact.vlans)):
                 subject = "VLANs other than the cluster's"
             case f.KernelSetting() if fact.name not in _EVALUATED_SETTINGS and fact.value:
                 subject = f"the kernel setting {fact.name}"
@@ -227,20 +232,25 @@ class _Symptoms:
         else:
             return False
         is_long = interval_s is not None and interval_s >= MEMBERSHIP_S
-        return is_long and self._case.here(fact.vlan) and not self._knows_membership and not self._floods
+        return (
+            is_long
+            and self._case.may_be_cluster_vlan(fact.vlan)
+            and not self._knows_membership
+            and not self._floods
+        )
 
 
 def _is_abnormal(fact: f.Fact) -> bool:  # noqa: PLR0911  one case per fact type
     match fact:
         case f.ProbeFigures():
-            return not fact.sent or pattern(fact).shape is not Shape.COMPLETE
+            return not fact.sent or classify_loss(fact).shape is not LossShape.COMPLETE
         case f.Pinged():
-            return fact.sent - fact.received > GOOD_LOSS * fact.sent
+            return fact.sent - fact.received > NEGLIGIBLE_LOSS * fact.sent
         case f.QuerierSeen():
             return fact.after_losing > 1
         case f.ClusterSeen():
             present = fact.count if fact.votes is None else fact.votes
-            return not fact.whole or (present is not None and present < (fact.expected or 0))
+            return not fact.is_complete or (present is not None and present < (fact.expected or 0))
         case f.ClusterLink():
             return fact.faulty or bool(fact.lost)
         case f.ReversePathDrops():

@@ -1,8 +1,8 @@
 """The known causes, each with a title, a command to confirm it, and a fix.
 
-``catalogue`` names the file under scenarios/ that demonstrates the fault, as listed in docs/guides/faults.md. One
-fault has no scenario because it is not a network fault: a host that is too busy to run corosync. The evidence
-for and against each cause is defined in ``RULES``.
+``catalogue`` names the file under scenarios/ that demonstrates the fault, as listed in docs/guides/faults.md.
+One fault has no scenario because it is not a network fault: a host that is too busy to run corosync. The
+evidence for and against each cause is defined in ``RULES``.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ class Cause:
         return self.kind.title
 
 
-KINDS = (
+KNOWN_CAUSES = (
     KnownCause(
         key="snooping-without-querier",
         title="snooping without a querier",
@@ -460,4 +460,4 @@ KINDS = (
 )
 """Causes with equal scores are listed in this order."""
 
-BY_KEY = {kind.key: kind for kind in KINDS}
+CAUSES_BY_KEY = {kind.key: kind for kind in KNOWN_CAUSES}

@@ -28,7 +28,7 @@ _TAGGED = re.compile(r"^(?:vlan|[\w-]+(?:\.|v))0*(?P<vlan>[1-9]\d{0,3})$")
 """Matches tagged interface names such as eth0.30, vlan30 and vmbr0v30."""
 
 
-def address_of(text: str) -> tuple[Address, ...]:
+def parse_ip_address(text: str) -> tuple[Address, ...]:
     """Parse text as an IP address. Return a tuple with that address, or an empty tuple if it is invalid."""
     try:
         return (ip_address(text),)
@@ -36,7 +36,7 @@ def address_of(text: str) -> tuple[Address, ...]:
         return ()
 
 
-def of_cluster(facts: Iterable[Fact]) -> tuple[HostAddress, ...]:
+def cluster_host_addresses(facts: Iterable[Fact]) -> tuple[HostAddress, ...]:
     """Return the host addresses that have a known interface and whose network contains a peer or node."""
     known = tuple(facts)
     cluster = _addresses(known)
@@ -49,7 +49,7 @@ def of_cluster(facts: Iterable[Fact]) -> tuple[HostAddress, ...]:
 
 
 def _addresses(facts: Iterable[Fact]) -> set[Address]:
-    return {address for name in _names(facts) for address in address_of(name)}
+    return {address for name in _names(facts) for address in parse_ip_address(name)}
 
 
 def network_of(one: HostAddress) -> Network:
@@ -57,7 +57,7 @@ def network_of(one: HostAddress) -> Network:
     return ip_interface(one.address).network
 
 
-def vlans_of_cluster(facts: Iterable[Fact]) -> frozenset[str]:
+def cluster_vlans(facts: Iterable[Fact]) -> frozenset[str]:
     """Return the VLANs of the cluster's interfaces, or an empty set if any of them is unknown.
 
     A bridge's VLANs are taken from its tagged ports.
@@ -66,7 +66,7 @@ def vlans_of_cluster(facts: Iterable[Fact]) -> frozenset[str]:
     if of_switches := frozenset(_vlans_from_switches(known)):
         return of_switches
     found: set[str] = set()
-    for host_address in of_cluster(known):
+    for host_address in cluster_host_addresses(known):
         ports = [
             port.interface
             for port in known

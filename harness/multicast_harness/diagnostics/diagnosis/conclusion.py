@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from multicast_harness.diagnostics.diagnosis._review import slow_multicast
+from multicast_harness.diagnostics.diagnosis._review import describe_slow_multicast
 from multicast_harness.diagnostics.diagnosis.causes import Cause
-from multicast_harness.diagnostics.diagnosis.diagnose import certainty, diagnose, finding_of
-from multicast_harness.diagnostics.diagnosis.fact_index import Complaint, Pair
+from multicast_harness.diagnostics.diagnosis.diagnose import certainty, diagnose, first_finding
+from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex, ProbePair
 from multicast_harness.diagnostics.diagnosis.facts import Fact, NothingHeard, PeerSilent, ProbeFigures
-from multicast_harness.diagnostics.diagnosis.findings import names
-from multicast_harness.diagnostics.diagnosis.patterns import Shape
+from multicast_harness.diagnostics.diagnosis.findings import join_names
+from multicast_harness.diagnostics.diagnosis.patterns import LossShape
 from multicast_harness.net.protocols.probes.program import Cast
 
 
@@ -30,25 +30,25 @@ def conclusion(
     facts: tuple[Fact, ...] = (*figures, *silent)
     if not facts:
         return ()
-    case = Complaint(facts)
+    case = FactIndex(facts)
     causes = diagnose(facts)
-    alike: dict[tuple[str, bool, str], list[Pair]] = {}
+    alike: dict[tuple[str, bool, str], list[ProbePair]] = {}
     for pair in case.pairs:
         alike.setdefault((pair.shape.name, pair.unicast_good, _loss_timing(pair)), []).append(pair)
-    lines = [_loss_line(pairs, causes) for pairs in alike.values() if not pairs[0].whole]
+    lines = [_loss_line(pairs, causes) for pairs in alike.values() if not pairs[0].is_loss_free]
     lines += [_no_response_line(fact, causes) for fact in silent]
-    return (*lines, _no_loss_line(case.complete, causes)) if case.complete else tuple(lines)
+    return (*lines, _no_loss_line(case.loss_free_pairs, causes)) if case.loss_free_pairs else tuple(lines)
 
 
-def _loss_line(pairs: Sequence[Pair], causes: tuple[Cause, ...]) -> str:
-    text = f"{names(pair.peer for pair in pairs)}: {_losses(pairs)}{_loss_timing(pairs[0])}"
+def _loss_line(pairs: Sequence[ProbePair], causes: tuple[Cause, ...]) -> str:
+    text = f"{join_names(pair.peer for pair in pairs)}: {_losses(pairs)}{_loss_timing(pairs[0])}"
     return f"{text}. {_describe_cause(causes, [fact for pair in pairs for fact in pair.facts])}"
 
 
-def _losses(pairs: Sequence[Pair]) -> str:
+def _losses(pairs: Sequence[ProbePair]) -> str:
     """Format unicast and multicast loss. If multicast stopped or began late, use the loss in the outage."""
     unicast = [pair.unicast.loss_percent for pair in pairs if pair.unicast is not None]
-    turned = pairs[0].shape in {Shape.STOPPED, Shape.BEGAN_LATE}
+    turned = pairs[0].shape in {LossShape.STOPPED, LossShape.BEGAN_LATE}
     multicast = [100 if turned else pair.multicast.loss_percent for pair in pairs]
     cast = "broadcast" if pairs[0].multicast.cast is Cast.BROADCAST else "multicast"
     before = f"unicast {_percent(unicast)} lost, " if unicast else ""
@@ -60,19 +60,19 @@ def _percent(losses: Sequence[int]) -> str:
     return f"{low}%" if low == high else f"{low} to {high}%"
 
 
-def _loss_timing(pair: Pair) -> str:
+def _loss_timing(pair: ProbePair) -> str:
     """Format when multicast was lost, with a leading space. Return an empty string if this is unknown."""
     at_s = pair.pattern.turned_s
     match pair.shape:
-        case Shape.STOPPED:
+        case LossShape.STOPPED:
             return f" after {at_s:.0f} s" if at_s is not None else f" after reply {pair.pattern.turned}"
-        case Shape.BEGAN_LATE:
+        case LossShape.BEGAN_LATE:
             if at_s is None:
                 return f" before reply {pair.pattern.turned}"
             return f" in the first {at_s:.0f} s"
-        case Shape.NEVER:
+        case LossShape.NEVER:
             return " from the start"
-        case Shape.ON_AND_OFF:
+        case LossShape.ON_AND_OFF:
             return " in long outages"
         case _:
             return ""
@@ -104,17 +104,17 @@ def _no_response_line(fact: PeerSilent | NothingHeard, causes: tuple[Cause, ...]
     return f"{fact.peer} did not respond. {_describe_cause(causes, [fact])}"
 
 
-def _no_loss_line(pairs: Sequence[Pair], causes: tuple[Cause, ...]) -> str:
-    lasted_s = max((pair.multicast.lasted_s or 0.0 for pair in pairs), default=0.0)
+def _no_loss_line(pairs: Sequence[ProbePair], causes: tuple[Cause, ...]) -> str:
+    lasted_s = max((pair.multicast.duration_s or 0.0 for pair in pairs), default=0.0)
     during = f" in {lasted_s:.0f} s" if lasted_s >= 1 else ""
-    text = f"{names(pair.peer for pair in pairs)}: {_losses(pairs)}{during}"
+    text = f"{join_names(pair.peer for pair in pairs)}: {_losses(pairs)}{during}"
     concerned = [fact for pair in pairs for fact in pair.facts]
     for cause in causes:
         if cause.key == "duplicates" and any(fact in concerned for fact in cause.supports[0].facts):
-            text += f", but {finding_of(cause)}"
-    if slow := "; ".join(filter(None, map(slow_multicast, pairs))):
+            text += f", but {first_finding(cause)}"
+    if slow := "; ".join(filter(None, map(describe_slow_multicast, pairs))):
         text += f". Unexplained: {slow}"
     short = next((cause for cause in causes if cause.key == "short-test"), None)
     if short is not None:
-        return f"{text}. This result is inconclusive: {finding_of(short)}. Run `{short.kind.command}`"
+        return f"{text}. This result is inconclusive: {first_finding(short)}. Run `{short.kind.command}`"
     return text

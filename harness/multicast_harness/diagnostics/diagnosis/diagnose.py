@@ -6,13 +6,13 @@ from collections.abc import Iterable, Sequence
 
 from multicast_harness.diagnostics.diagnosis._gaps import Gap
 from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.diagnostics.diagnosis.causes import KINDS, Cause, Evidence, KnownCause
-from multicast_harness.diagnostics.diagnosis.fact_index import Complaint
+from multicast_harness.diagnostics.diagnosis.causes import KNOWN_CAUSES, Cause, Evidence, KnownCause
+from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.diagnostics.diagnosis.facts import Fact, HostFilter, ProbeFigures
-from multicast_harness.diagnostics.diagnosis.findings import names
-from multicast_harness.diagnostics.diagnosis.firewalls import drops
+from multicast_harness.diagnostics.diagnosis.findings import join_names
+from multicast_harness.diagnostics.diagnosis.firewalls import drops_cluster_traffic
 from multicast_harness.diagnostics.diagnosis.rules import RULES, Weight
-from multicast_harness.diagnostics.diagnosis.switch_findings import nobody_snoops
+from multicast_harness.diagnostics.diagnosis.switch_findings import find_snooping_disabled
 
 _NO_FAULT = "no fault found"
 _NO_PROBE_OUTPUT = f"{_NO_FAULT}; add the output of omping to check for multicast loss"
@@ -22,12 +22,12 @@ _FLOODS = f"{_NO_FAULT}; snooping is disabled, so multicast is flooded to every 
 
 def diagnose(facts: Iterable[Fact]) -> tuple[Cause, ...]:
     """Return the causes with a positive score, best first. Ties keep the order of KINDS."""
-    case = Complaint(facts)
-    causes = [cause for kind in KINDS if (cause := _score_cause(kind, case)) is not None]
+    case = FactIndex(facts)
+    causes = [cause for kind in KNOWN_CAUSES if (cause := _score_cause(kind, case)) is not None]
     return tuple(sorted(causes, key=lambda cause: -cause.score))
 
 
-def _score_cause(kind: KnownCause, case: Complaint) -> Cause | None:
+def _score_cause(kind: KnownCause, case: FactIndex) -> Cause | None:
     evidence = [
         Evidence(text=f"{finding.text} ({rule.reason})", facts=finding.facts, weight=rule.weight)
         for rule in RULES
@@ -38,10 +38,10 @@ def _score_cause(kind: KnownCause, case: Complaint) -> Cause | None:
     if score <= 0 or not supports:
         return None
     # Findings of weight FITS can only explain a loss, so they count only if there was one.
-    if kind.fault and not case.troubled and all(evidence.weight == Weight.FITS for evidence in supports):
+    if kind.fault and not case.has_symptoms and all(evidence.weight == Weight.FITS for evidence in supports):
         return None
     against = tuple(evidence for evidence in evidence if evidence.weight < 0)
-    doubtful = not case.troubled and all(evidence.weight < Weight.POINTS for evidence in supports)
+    doubtful = not case.has_symptoms and all(evidence.weight < Weight.POINTS for evidence in supports)
     return Cause(kind=kind, score=score, supports=supports, against=against, doubtful=doubtful)
 
 
@@ -65,24 +65,26 @@ def verdict(
         titles = [cause.title for cause in faults if cause.score == best.score]
         return f"{certainty(best)} cause: {'; or '.join(titles)}"
     if (known or recognised) and (unexplained := review(known, causes, gaps).unexplained):
-        return _unverified_verdict(Complaint(known), unexplained)
+        return _unverified_verdict(FactIndex(known), unexplained)
     short = next((cause for cause in causes if cause.key == "short-test"), None)
     if short is not None:
-        return f"{_NO_FAULT}, but the test was too short to be conclusive: {finding_of(short)}"
+        return f"{_NO_FAULT}, but the test was too short to be conclusive: {first_finding(short)}"
     if any(cause.key == "middle-of-a-run" for cause in causes):
         return f"{_NO_FAULT}, but the input is only an excerpt from the middle of a test"
     return _verdict_without_causes(known) if known or not recognised else _NO_PROBE_OUTPUT
 
 
-def finding_of(cause: Cause) -> str:
+def first_finding(cause: Cause) -> str:
     """Return the text of the first finding that supports a cause, without the rule's reason."""
     return cause.supports[0].text.partition(" (")[0]
 
 
-def _unverified_verdict(case: Complaint, unexplained: Sequence[Gap]) -> str:
-    if unsure := [firewall for firewall in case.all(HostFilter) if drops(case, firewall) is None]:
-        at = names(firewall.where for firewall in unsure) or "a host"
-        dropped = names(firewall.what for firewall in unsure)
+def _unverified_verdict(case: FactIndex, unexplained: Sequence[Gap]) -> str:
+    if unsure := [
+        firewall for firewall in case.all(HostFilter) if drops_cluster_traffic(case, firewall) is None
+    ]:
+        at = join_names(firewall.where for firewall in unsure) or "a host"
+        dropped = join_names(firewall.traffic for firewall in unsure)
         return f"{at} may drop {dropped}; add the output of `iptables -S; ip -br address` to check"
     if case.failing:
         return "multicast was lost, but the input is not sufficient to determine the cause"
@@ -93,14 +95,14 @@ def _unverified_verdict(case: Complaint, unexplained: Sequence[Gap]) -> str:
 def _verdict_without_causes(known: tuple[Fact, ...]) -> str:
     if not known:
         return "nothing was recognised"
-    case = Complaint(known)
+    case = FactIndex(known)
     if unclear := case.unclear_vlans:
-        missing = names(absence.vlan for absence in unclear)
-        with_querier = names(querier.vlan for querier in case.queriers_anywhere)
+        missing = join_names(absence.vlan for absence in unclear)
+        with_querier = join_names(querier.vlan for querier in case.queriers_anywhere)
         return (
             f"{_NO_FAULT}, but VLAN {missing} has no querier, unlike VLAN {with_querier}; add the output of "
             "omping and `ip -br address` to check whether this affects the cluster"
         )
     if not case.all(ProbeFigures):
-        return _FLOODS if nobody_snoops(case) else _NO_PROBE_OUTPUT
+        return _FLOODS if find_snooping_disabled(case) else _NO_PROBE_OUTPUT
     return _NO_FAULT

@@ -11,10 +11,10 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from multicast_harness.diagnostics.diagnosis.cluster_location import (
-    address_of,
+    cluster_host_addresses,
+    cluster_vlans,
     network_of,
-    of_cluster,
-    vlans_of_cluster,
+    parse_ip_address,
 )
 from multicast_harness.diagnostics.diagnosis.facts import (
     ClusterLink,
@@ -35,14 +35,14 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     TotemSettings,
 )
 from multicast_harness.diagnostics.diagnosis.patterns import (
-    AGES_S,
-    GOOD_LOSS,
-    MANY,
-    OFTEN_S,
-    OUTWEIGHS,
-    Pattern,
-    Shape,
-    pattern,
+    DOMINANT_LOSS_RATIO,
+    EXPIRY_RANGE_S,
+    HIGH_RATE_INTERVAL_S,
+    HIGH_RATE_REQUESTS,
+    NEGLIGIBLE_LOSS,
+    LossPattern,
+    LossShape,
+    classify_loss,
 )
 from multicast_harness.net.protocols.probes.program import Cast
 
@@ -50,46 +50,46 @@ _F = TypeVar("_F")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Pair:
+class ProbePair:
     """One node's statistics for one peer in one run. ``unicast`` is None if only multicast was tested."""
 
     node: str
     peer: str
     multicast: ProbeFigures
     unicast: ProbeFigures | None
-    pattern: Pattern
+    pattern: LossPattern
 
     @property
     def unicast_good(self) -> bool:
         """Whether unicast had negligible loss, had far less loss than multicast, or was not tested."""
-        if self.unicast is None or self.unicast.loss < GOOD_LOSS:
+        if self.unicast is None or self.unicast.loss < NEGLIGIBLE_LOSS:
             return True
-        return self.multicast.loss >= OUTWEIGHS * self.unicast.loss
+        return self.multicast.loss >= DOMINANT_LOSS_RATIO * self.unicast.loss
 
     @property
-    def steady(self) -> bool:
+    def has_steady_loss(self) -> bool:
         """Whether there was partial loss throughout the run, as far as the statistics show its timing."""
-        if self.shape is Shape.SCATTERED:
+        if self.shape is LossShape.SCATTERED:
             return True
-        lasted_s, would_end_s = self.multicast.lasted_s, self.pattern.turned_s
-        if self.shape is not Shape.SOME_LOST:
+        lasted_s, would_end_s = self.multicast.duration_s, self.pattern.turned_s
+        if self.shape is not LossShape.SOME_LOST:
             return False
-        if would_end_s is None or lasted_s is None or lasted_s < AGES_S[0]:
-            return asked_often(self.multicast)
-        return would_end_s > AGES_S[1]
+        if would_end_s is None or lasted_s is None or lasted_s < EXPIRY_RANGE_S[0]:
+            return is_high_rate(self.multicast)
+        return would_end_s > EXPIRY_RANGE_S[1]
 
     @property
-    def cut(self) -> bool:
+    def has_outage(self) -> bool:
         """Whether multicast alone was lost permanently or for long periods, rather than sporadically."""
-        return self.unicast_good and self.shape is not Shape.COMPLETE and not self.steady
+        return self.unicast_good and self.shape is not LossShape.COMPLETE and not self.has_steady_loss
 
     @property
-    def whole(self) -> bool:
+    def is_loss_free(self) -> bool:
         """Whether loss was negligible."""
-        return self.unicast_good and self.shape is Shape.COMPLETE
+        return self.unicast_good and self.shape is LossShape.COMPLETE
 
     @property
-    def shape(self) -> Shape:
+    def shape(self) -> LossShape:
         """The shape of the multicast loss pattern."""
         return self.pattern.shape
 
@@ -99,14 +99,14 @@ class Pair:
         return (self.multicast,) if self.unicast is None else (self.unicast, self.multicast)
 
 
-def asked_often(figures: ProbeFigures) -> bool:
+def is_high_rate(figures: ProbeFigures) -> bool:
     """Return whether requests were sent fast enough for a rate limit to have dropped some."""
     if figures.interval_s is None:
-        return figures.tool == "omping" and figures.sent >= MANY
-    return figures.interval_s <= OFTEN_S
+        return figures.tool == "omping" and figures.sent >= HIGH_RATE_REQUESTS
+    return figures.interval_s <= HIGH_RATE_INTERVAL_S
 
 
-class Complaint:
+class FactIndex:
     """The facts of a problem report, and properties derived from combinations of them."""
 
     def __init__(self, facts: Iterable[Fact]) -> None:
@@ -119,47 +119,51 @@ class Complaint:
         families = families or {fact.family for fact in self.all(HostFilter)}
         is_mld = all(":" in group for group in groups) if groups else families == {Family.MLD}
         self.family = Family.MLD if is_mld else Family.IGMP
-        self.vlans = vlans_of_cluster(self.facts)
-        self.networks = frozenset(network_of(host_address) for host_address in of_cluster(self.facts))
+        self.vlans = cluster_vlans(self.facts)
+        self.networks = frozenset(
+            network_of(host_address) for host_address in cluster_host_addresses(self.facts)
+        )
 
     def all(self, kind: type[_F]) -> tuple[_F, ...]:
         """Return the facts of the given type, in their original order."""
         return tuple(fact for fact in self.facts if isinstance(fact, kind))
 
-    def only_multicast_lost(self, *shapes: Shape) -> tuple[Pair, ...]:
+    def only_multicast_lost(self, *shapes: LossShape) -> tuple[ProbePair, ...]:
         """Return the pairs with one of the given multicast shapes and good unicast delivery."""
         return tuple(pair for pair in self.pairs if pair.shape in shapes and pair.unicast_good)
 
     @property
-    def failing(self) -> tuple[Pair, ...]:
+    def failing(self) -> tuple[ProbePair, ...]:
         """The pairs that lost multicast but had good unicast delivery."""
-        return tuple(pair for pair in self.pairs if pair.unicast_good and pair.shape is not Shape.COMPLETE)
+        return tuple(
+            pair for pair in self.pairs if pair.unicast_good and pair.shape is not LossShape.COMPLETE
+        )
 
     @property
-    def cut_off(self) -> tuple[Pair, ...]:
+    def pairs_with_outage(self) -> tuple[ProbePair, ...]:
         """The failing pairs that lost all multicast permanently or for long periods."""
-        return tuple(pair for pair in self.failing if pair.cut)
+        return tuple(pair for pair in self.failing if pair.has_outage)
 
     @property
-    def troubled(self) -> bool:
+    def has_symptoms(self) -> bool:
         """Whether a probe lost replies, or corosync logged a problem or has missing nodes or links."""
-        lost = any(pair.shape is not Shape.COMPLETE or not pair.unicast_good for pair in self.pairs)
+        lost = any(pair.shape is not LossShape.COMPLETE or not pair.unicast_good for pair in self.pairs)
         logged = any(event.what is not Totem.LEFT for event in self.all(TotemLogged))
-        apart = any(not view.whole for view in self.all(ClusterSeen))
+        apart = any(not view.is_complete for view in self.all(ClusterSeen))
         cut = any(link.faulty or link.lost for link in self.all(ClusterLink))
-        return lost or logged or apart or cut or bool(self.silent) or bool(self.all(NothingHeard))
+        return lost or logged or apart or cut or bool(self.unresponsive_peers) or bool(self.all(NothingHeard))
 
     @property
-    def complete(self) -> tuple[Pair, ...]:
+    def loss_free_pairs(self) -> tuple[ProbePair, ...]:
         """The pairs with negligible loss."""
-        return tuple(pair for pair in self.pairs if pair.whole)
+        return tuple(pair for pair in self.pairs if pair.is_loss_free)
 
     @property
     def nodes(self) -> tuple[str, ...]:
         """The nodes that reported statistics, in order. All unnamed nodes count as one."""
         return tuple(dict.fromkeys(pair.node for pair in self.pairs))
 
-    def called(self, host: str) -> frozenset[str]:
+    def host_aliases(self, host: str) -> frozenset[str]:
         """Return a host's name together with its addresses."""
         own = {
             host_address.address.partition("/")[0]
@@ -168,16 +172,16 @@ class Complaint:
         }
         return frozenset({host, *own})
 
-    def alike(self, one: str, other: str) -> bool:
+    def may_be_same_host(self, one: str, other: str) -> bool:
         """Return whether two names may refer to the same host. An empty name matches any host."""
-        return not one or not other or not self.called(one).isdisjoint(self.called(other))
+        return not one or not other or not self.host_aliases(one).isdisjoint(self.host_aliases(other))
 
     @property
     def cluster_addresses(self) -> tuple[str, ...]:
         """The addresses listed in the cluster's configuration."""
         return tuple(address for config in self.all(TotemSettings) for address in config.addresses)
 
-    def here(self, vlan: str) -> bool:
+    def may_be_cluster_vlan(self, vlan: str) -> bool:
         """Return whether a VLAN may be the cluster's. This is always true for a non-numeric VLAN name."""
         return not self.vlans or not vlan.isdigit() or vlan in self.vlans
 
@@ -186,7 +190,9 @@ class Complaint:
         """The queriers of the probes' family with a non-zero address, in any VLAN."""
         found = self.all(QuerierSeen)
         return tuple(
-            querier for querier in found if querier.family is self.family and not is_zero(querier.address)
+            querier
+            for querier in found
+            if querier.family is self.family and not is_unspecified_address(querier.address)
         )
 
     @property
@@ -196,7 +202,7 @@ class Complaint:
         return tuple(
             querier
             for querier in self.queriers_anywhere
-            if self.here(querier.vlan) and querier not in elsewhere
+            if self.may_be_cluster_vlan(querier.vlan) and querier not in elsewhere
         )
 
     @property
@@ -208,18 +214,22 @@ class Complaint:
             querier
             for querier in self.queriers_anywhere
             if querier.vlan
-            and address_of(querier.address)
+            and parse_ip_address(querier.address)
             and not any(
-                address in network for address in address_of(querier.address) for network in self.networks
+                address in network
+                for address in parse_ip_address(querier.address)
+                for network in self.networks
             )
         )
 
     @property
-    def nobody_queries(self) -> tuple[NoQuerier, ...]:
+    def missing_queriers(self) -> tuple[NoQuerier, ...]:
         """The facts that report a missing querier, for the probes' family."""
         found = self.all(NoQuerier)
         return tuple(
-            absence for absence in found if absence.family is self.family and self.here(absence.vlan)
+            absence
+            for absence in found
+            if absence.family is self.family and self.may_be_cluster_vlan(absence.vlan)
         )
 
     @property
@@ -230,41 +240,41 @@ class Complaint:
         """
         with_querier = {querier.vlan for querier in self.queriers_anywhere if querier.vlan}
         missing = [
-            absence for absence in self.nobody_queries if absence.vlan and absence.vlan not in with_querier
+            absence for absence in self.missing_queriers if absence.vlan and absence.vlan not in with_querier
         ]
-        known = self.vlans or self.troubled or not with_querier
-        return () if known or any(not absence.vlan for absence in self.nobody_queries) else tuple(missing)
+        known = self.vlans or self.has_symptoms or not with_querier
+        return () if known or any(not absence.vlan for absence in self.missing_queriers) else tuple(missing)
 
     @property
-    def snoops(self) -> tuple[Snooping, ...]:
+    def snooping_switches(self) -> tuple[Snooping, ...]:
         """The switches with snooping enabled for the probes' family."""
         found = self.all(Snooping)
         return tuple(
             switch
             for switch in found
-            if switch.on and switch.family is self.family and self.here(switch.vlan)
+            if switch.on and switch.family is self.family and self.may_be_cluster_vlan(switch.vlan)
         )
 
     @property
-    def silent(self) -> tuple[PeerSilent, ...]:
+    def unresponsive_peers(self) -> tuple[PeerSilent, ...]:
         """The peers that did not respond."""
         return self.all(PeerSilent)
 
-    def of_peer(self, peer: str) -> tuple[Pair, ...]:
+    def pairs_for_peer(self, peer: str) -> tuple[ProbePair, ...]:
         """Return every node's statistics for a peer."""
         return tuple(pair for pair in self.pairs if pair.peer == peer)
 
-    def of_node(self, node: str) -> tuple[Pair, ...]:
+    def pairs_for_node(self, node: str) -> tuple[ProbePair, ...]:
         """Return a node's statistics for every peer."""
         return tuple(pair for pair in self.pairs if pair.node == node)
 
-    def sides(self) -> tuple[tuple[str, ...], ...]:
+    def partitions(self) -> tuple[tuple[str, ...], ...]:
         """Partition the nodes into sets that receive multicast only from each other.
 
         Return an empty tuple if there is no such partition. This needs reports from three nodes, two of which
         receive each other, or from one node on each side.
         """
-        receives = {(pair.node, pair.peer): pair.shape is Shape.COMPLETE for pair in self.pairs}
+        receives = {(pair.node, pair.peer): pair.shape is LossShape.COMPLETE for pair in self.pairs}
         names = tuple(dict.fromkeys(name for pair in self.pairs for name in (pair.node, pair.peer)))
         if len(self.nodes) < 2 or "" in names or not all(pair.unicast_good for pair in self.pairs):
             return ()
@@ -285,17 +295,17 @@ class Complaint:
         apart = len(sides) > 1 and (all(several) if len(self.nodes) == 2 else any(several))
         return tuple(tuple(side) for side in sides) if agrees and apart else ()
 
-    def groups_known(self) -> int:
+    def count_group_entries(self) -> int:
         """Return the number of group entries in the parsed tables."""
         return len({(entry.where, entry.vlan, entry.group) for entry in self.all(Members)})
 
 
-def is_zero(address: str) -> bool:
+def is_unspecified_address(address: str) -> bool:
     """Return whether a querier's address is 0.0.0.0 or ``::``. An empty address means unknown, not zero."""
     return address in {"0.0.0.0", "::"}  # noqa: S104  not a bind address
 
 
-def _pairs(figures: tuple[ProbeFigures, ...]) -> Iterator[Pair]:
+def _pairs(figures: tuple[ProbeFigures, ...]) -> Iterator[ProbePair]:
     """Pair each multicast result with the adjacent unicast result for the same peer, in either order."""
     waiting: dict[tuple[str, str, str], ProbeFigures] = {}
     for result in figures:
@@ -312,10 +322,14 @@ def _pairs(figures: tuple[ProbeFigures, ...]) -> Iterator[Pair]:
             yield _pair(result, None)
 
 
-def _pair(result: ProbeFigures, other: ProbeFigures | None) -> Pair:
+def _pair(result: ProbeFigures, other: ProbeFigures | None) -> ProbePair:
     multicast, unicast = (
         (result, other) if result.cast is not Cast.UNICAST or other is None else (other, result)
     )
-    return Pair(
-        node=result.where, peer=result.peer, multicast=multicast, unicast=unicast, pattern=pattern(multicast)
+    return ProbePair(
+        node=result.where,
+        peer=result.peer,
+        multicast=multicast,
+        unicast=unicast,
+        pattern=classify_loss(multicast),
     )

@@ -78,7 +78,7 @@ class ProbeFigures(_Observation):
         return max(0, self.sent - self.received) * 100 // self.sent if self.sent else 0
 
     @property
-    def lasted_s(self) -> float | None:
+    def duration_s(self) -> float | None:
         """The duration of the run, or None if unknown."""
         return None if self.interval_s is None else (self.skipped + self.sent) * self.interval_s
 
@@ -94,7 +94,7 @@ class PeerSilent(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NothingHeard(_Observation):
-    """A group listener (mcfirst) received nothing for ``lasted_s``, which is None if unknown."""
+    """A group listener (mcfirst) received nothing for ``duration_s``, which is None if unknown."""
 
     group: str
     lasted_s: float | None = None
@@ -251,7 +251,7 @@ class HostFilter(_Observation):
     doubt: str = ""
 
     @property
-    def what(self) -> str:
+    def traffic(self) -> str:
         """A description of the dropped traffic."""
         if self.family is Family.IGMP:
             return self.drops.description
@@ -403,14 +403,14 @@ class ClusterSeen(_Observation):
     qdevice: bool = False
 
     @property
-    def alone(self) -> bool:
+    def is_isolated(self) -> bool:
         """Whether this node sees only itself although the cluster has several nodes."""
         return self.count == 1 and bool(self.missing or (self.expected or 1) > 1)
 
     @property
-    def whole(self) -> bool:
+    def is_complete(self) -> bool:
         """Whether no node is known to be missing."""
-        return self.quorate is not False and not self.missing and not self.alone
+        return self.quorate is not False and not self.missing and not self.is_isolated
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

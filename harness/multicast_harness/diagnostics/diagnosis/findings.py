@@ -5,47 +5,47 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from multicast_harness.diagnostics.diagnosis.fact_index import Pair
+from multicast_harness.diagnostics.diagnosis.fact_index import ProbePair
 from multicast_harness.diagnostics.diagnosis.facts import Fact
 
-MOST_NAMES = 4
+MAX_NAMES = 4
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Found:
+class RuleFinding:
     """A finding and the facts that support it. ``text`` is a sentence without a final full stop."""
 
     text: str
     facts: tuple[Fact, ...]
 
 
-def found(text: str, facts: Iterable[Fact]) -> Found | None:
+def make_finding(text: str, facts: Iterable[Fact]) -> RuleFinding | None:
     """Return a finding, or None if there are no supporting facts."""
     shown = tuple(facts)
-    return Found(text=text, facts=shown) if shown else None
+    return RuleFinding(text=text, facts=shown) if shown else None
 
 
-def of_pairs(pairs: Sequence[Pair]) -> tuple[Fact, ...]:
+def facts_of_pairs(pairs: Sequence[ProbePair]) -> tuple[Fact, ...]:
     """Return the facts of all the given pairs."""
     return tuple(fact for pair in pairs for fact in pair.facts)
 
 
-def names(words: Iterable[str]) -> str:
+def join_names(words: Iterable[str]) -> str:
     """Join names into a list for use in a sentence, removing duplicates and abbreviating long lists."""
     unique = [word for word in dict.fromkeys(words) if word]
-    if len(unique) > MOST_NAMES:
-        return f"{', '.join(unique[: MOST_NAMES - 1])} and {len(unique) - MOST_NAMES + 1} more"
+    if len(unique) > MAX_NAMES:
+        return f"{', '.join(unique[: MAX_NAMES - 1])} and {len(unique) - MAX_NAMES + 1} more"
     return ", ".join(unique[:-1]) + (" and " if len(unique) > 1 else "") + (unique[-1] if unique else "")
 
 
-def path(pairs: Sequence[Pair]) -> str:
+def format_path(pairs: Sequence[ProbePair]) -> str:
     """Format senders and receivers as "n2 and n3 to n1". Unknown receivers are omitted."""
-    peers = names(pair.peer for pair in pairs)
-    nodes = names(pair.node for pair in pairs)
+    peers = join_names(pair.peer for pair in pairs)
+    nodes = join_names(pair.node for pair in pairs)
     return f"{peers} to {nodes}" if nodes else peers
 
 
-def seconds(pairs: Sequence[Pair]) -> str:
+def format_transition_time(pairs: Sequence[ProbePair]) -> str:
     """Format when multicast stopped or began: "after 262 s", "after 261 to 270 s", or as a reply number."""
     moments = sorted(pair.pattern.turned_s for pair in pairs if pair.pattern.turned_s is not None)
     if moments:

@@ -9,13 +9,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from ipaddress import ip_network
 
-from multicast_harness.diagnostics.diagnosis.cluster_location import Address, address_of, of_cluster
-from multicast_harness.diagnostics.diagnosis.fact_index import Complaint
+from multicast_harness.diagnostics.diagnosis.cluster_location import (
+    Address,
+    cluster_host_addresses,
+    parse_ip_address,
+)
+from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.diagnostics.diagnosis.facts import Family, Filtered, HostFilter, Origin, ProbeFigures
 from multicast_harness.net.protocols.probes.program import Cast
 
 
-def drops(case: Complaint, one: HostFilter) -> bool | None:
+def drops_cluster_traffic(case: FactIndex, one: HostFilter) -> bool | None:
     """Return whether a firewall drops the cluster's packets, or None if this is unknown."""
     if not one.origins:
         return True
@@ -26,8 +30,8 @@ def drops(case: Complaint, one: HostFilter) -> bool | None:
     return found.pop() if len(found) == 1 else None
 
 
-def _may_be_cluster_origin(case: Complaint, firewall: HostFilter, origin: Origin) -> bool:
-    interfaces = interfaces_of_cluster(case, firewall.where)
+def _may_be_cluster_origin(case: FactIndex, firewall: HostFilter, origin: Origin) -> bool:
+    interfaces = cluster_interfaces(case, firewall.where)
     if interfaces and not any(
         _matches_interface(origin.interface, name, firewall.origins) for name in interfaces
     ):
@@ -55,7 +59,7 @@ def _matches_network(network: str, source: Address, origins: Iterable[Origin]) -
     return bool(network) and ip_network(network) == max(containing, key=lambda named: named.prefixlen)
 
 
-def _may_accept_probe(case: Complaint, firewall: HostFilter, origin: Origin) -> bool:
+def _may_accept_probe(case: FactIndex, firewall: HostFilter, origin: Origin) -> bool:
     """Return whether the same firewall may accept omping's multicast from this origin."""
     related = [
         other
@@ -81,26 +85,30 @@ def _covers(entry: Origin, wanted: Origin, origins: Iterable[Origin]) -> bool:
     return entry.interface == interface and entry.network == network
 
 
-def _received_probe(case: Complaint, where: str) -> bool:
+def _received_probe(case: FactIndex, where: str) -> bool:
     """Return whether a host received a probe's multicast."""
     return any(
         result.received
         for result in case.all(ProbeFigures)
-        if result.cast is Cast.MULTICAST and case.alike(result.where, where)
+        if result.cast is Cast.MULTICAST and case.may_be_same_host(result.where, where)
     )
 
 
-def interfaces_of_cluster(case: Complaint, where: str) -> tuple[str, ...]:
+def cluster_interfaces(case: FactIndex, where: str) -> tuple[str, ...]:
     """Return the interfaces of a host whose network contains a peer or the host's own probe."""
-    own = [host_address for host_address in of_cluster(case.facts) if host_address.where in {where, ""}]
+    own = [
+        host_address
+        for host_address in cluster_host_addresses(case.facts)
+        if host_address.where in {where, ""}
+    ]
     return tuple(dict.fromkeys(host_address.interface for host_address in own))
 
 
-def _peers(case: Complaint, family: Family) -> Iterator[Address]:
+def _peers(case: FactIndex, family: Family) -> Iterator[Address]:
     """Yield the peers that are identified by an address of the given family."""
     for result in case.all(ProbeFigures):
         yield from (
             address
-            for address in address_of(result.peer)
+            for address in parse_ip_address(result.peer)
             if (address.version == 4) is (family is Family.IGMP)
         )

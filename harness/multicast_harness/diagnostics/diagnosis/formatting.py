@@ -40,10 +40,10 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     TrunkLacks,
     TunnelGroup,
 )
-from multicast_harness.diagnostics.diagnosis.patterns import Shape, pattern
+from multicast_harness.diagnostics.diagnosis.patterns import LossShape, classify_loss
 
 
-def in_words(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case per fact type
+def describe_fact(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case per fact type
     """Describe a fact briefly, omitting the host or switch that it concerns (``fact.where``)."""
     match fact:
         case ProbeFigures():
@@ -155,7 +155,7 @@ def _cluster(fact: ClusterSeen) -> str:
 
 def _describe_firewall(fact: HostFilter) -> str:
     """Describe a firewall's effect, for example "drops IGMP, except from vmbr1"."""
-    traffic = fact.what
+    traffic = fact.traffic
     if not fact.origins:
         return f"drops {traffic}"
     accepted = [_origin(origin) for origin in fact.origins if origin.drops is False]
@@ -181,21 +181,21 @@ def _in_vlan(vlan: str) -> str:
 
 
 def _describe_probe(fact: ProbeFigures) -> str:
-    seen = pattern(fact)
+    seen = classify_loss(fact)
     counted = f"{fact.received} of {fact.sent} {fact.cast.value} replies"
     counted += f" starting at sequence number {fact.skipped + 1}" if fact.skipped else ""
     duplicated = f", {fact.duplicates} duplicated" if fact.duplicates else ""
     at = f"{seen.turned_s:.0f} s" if seen.turned_s is not None else f"reply {seen.turned}"
     match seen.shape:
-        case Shape.STOPPED:
+        case LossShape.STOPPED:
             when = f", stopped after {at}"
-        case Shape.BEGAN_LATE:
+        case LossShape.BEGAN_LATE:
             when = f", started at {at}"
-        case Shape.ON_AND_OFF:
+        case LossShape.ON_AND_OFF:
             when = " in long outages"
-        case Shape.SCATTERED:
+        case LossShape.SCATTERED:
             when = " sporadically"
-        case Shape.COMPLETE | Shape.NEVER | Shape.SOME_LOST:
+        case LossShape.COMPLETE | LossShape.NEVER | LossShape.SOME_LOST:
             when = ""
         case _:
             assert_never(seen.shape)
@@ -280,10 +280,14 @@ def cause_data(cause: Cause) -> dict[str, object]:
 
 
 def _evidence_data(evidence: Evidence) -> dict[str, object]:
-    return {"text": evidence.text, "weight": int(evidence.weight), "lines": list(places(evidence.facts))}
+    return {
+        "text": evidence.text,
+        "weight": int(evidence.weight),
+        "lines": list(format_locations(evidence.facts)),
+    }
 
 
-def places(facts: Iterable[Fact]) -> tuple[str, ...]:
+def format_locations(facts: Iterable[Fact]) -> tuple[str, ...]:
     """Return the distinct input locations of facts, merging adjacent lines: "n1.txt:11-14"."""
     runs: list[tuple[Place, Place]] = []
     for at in sorted({fact.at for fact in facts if fact.at is not None}, key=lambda at: (at.source, at.line)):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from ipaddress import ip_address
 
-from multicast_harness.diagnostics.diagnosis.fact_index import Complaint
+from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.diagnostics.diagnosis.facts import (
     ClusterLink,
     Fact,
@@ -26,9 +26,9 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     TotemSettings,
     TunnelGroup,
 )
-from multicast_harness.diagnostics.diagnosis.findings import Found, found, names
-from multicast_harness.diagnostics.diagnosis.firewalls import drops, interfaces_of_cluster
-from multicast_harness.diagnostics.diagnosis.probe_findings import never_came
+from multicast_harness.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness.diagnostics.diagnosis.firewalls import cluster_interfaces, drops_cluster_traffic
+from multicast_harness.diagnostics.diagnosis.probe_findings import find_total_loss
 from multicast_harness.net.protocols.probes.program import Cast
 
 _STRICT = 1
@@ -39,13 +39,13 @@ _OMPING_GROUP = "232.43.211.234"
 """omping's default group."""
 
 
-def _local_addresses(case: Complaint) -> frozenset[str]:
+def _local_addresses(case: FactIndex) -> frozenset[str]:
     """Return the addresses of the reporting hosts. Their own datagrams do not count as arrivals."""
     addresses = {host_address.address.partition("/")[0] for host_address in case.all(HostAddress)}
     return frozenset(addresses | {result.where for result in case.all(ProbeFigures)})
 
 
-def arrived_and_not_heard(case: Complaint) -> Found | None:
+def find_loss_inside_host(case: FactIndex) -> RuleFinding | None:
     """Find groups whose datagrams appear in a host's capture but did not reach its socket."""
     own = _local_addresses(case)
     shown: list[Fact] = []
@@ -55,24 +55,24 @@ def arrived_and_not_heard(case: Complaint) -> Found | None:
         if receivers:
             groups.append(stream.group)
             shown += [stream, *receivers]
-    return found(
-        f"datagrams for {names(groups)} reached the interface, but no application received them",
+    return make_finding(
+        f"datagrams for {join_names(groups)} reached the interface, but no application received them",
         dict.fromkeys(shown),
     )
 
 
-def _receivers_without_data(case: Complaint, arrived: GroupArrived) -> Iterable[Fact]:
+def _receivers_without_data(case: FactIndex, arrived: GroupArrived) -> Iterable[Fact]:
     for listened in case.all(NothingHeard):
-        if listened.group == arrived.group and case.alike(listened.where, arrived.where):
+        if listened.group == arrived.group and case.may_be_same_host(listened.where, arrived.where):
             yield listened
     for result in case.all(ProbeFigures):
         group = result.group or (_OMPING_GROUP if result.tool == "omping" else "")
         lost = result.cast is Cast.MULTICAST and result.sent and not result.received
-        if lost and group == arrived.group and case.alike(result.where, arrived.where):
+        if lost and group == arrived.group and case.may_be_same_host(result.where, arrived.where):
             yield result
 
 
-def joined_elsewhere(case: Complaint) -> Found | None:
+def find_join_on_wrong_interface(case: FactIndex) -> RuleFinding | None:
     """Find groups joined on an interface other than the cluster's or the one where their traffic arrives."""
     wrong: list[Fact] = []
     texts: list[str] = []
@@ -82,119 +82,123 @@ def joined_elsewhere(case: Complaint) -> Found | None:
             for stream in case.all(GroupArrived)
             if stream.group == joined.group and stream.interface
         }
-        right = seen or set(interfaces_of_cluster(case, joined.where))
+        right = seen or set(cluster_interfaces(case, joined.where))
         on = {
             membership.interface for membership in case.all(GroupJoined) if membership.group == joined.group
         }
         if right and not right & on and joined.interface != "lo":
             wrong.append(joined)
-            expected = names(sorted(right))
+            expected = join_names(sorted(right))
             texts.append(
                 f"{joined.group} is joined on {joined.interface}, but its traffic arrives on {expected}"
             )
-    return found("; ".join(dict.fromkeys(texts)), wrong)
+    return make_finding("; ".join(dict.fromkeys(texts)), wrong)
 
 
-def strict_reverse_path(case: Complaint) -> Found | None:
+def find_strict_rp_filter(case: FactIndex) -> RuleFinding | None:
     """Find interfaces with strict reverse path filtering."""
     strict = [
         setting
         for setting in case.all(KernelSetting)
         if setting.name == "rp_filter" and setting.value == _STRICT
     ]
-    return found(f"rp_filter is 1 for {names(setting.interface or 'a host' for setting in strict)}", strict)
+    return make_finding(
+        f"rp_filter is 1 for {join_names(setting.interface or 'a host' for setting in strict)}", strict
+    )
 
 
-def reverse_path_dropped(case: Complaint) -> Found | None:
+def find_rp_filter_drops(case: FactIndex) -> RuleFinding | None:
     """Find hosts whose reverse path filter has dropped packets."""
     drops = [counter for counter in case.all(ReversePathDrops) if counter.packets]
-    counts = names(
+    counts = join_names(
         f"{counter.packets} packets" + (f" on {counter.where}" if counter.where else "") for counter in drops
     )
-    return found(f"rp_filter has dropped {counts}", drops)
+    return make_finding(f"rp_filter has dropped {counts}", drops)
 
 
-def group_arrived(case: Complaint) -> Found | None:
+def find_captured_multicast(case: FactIndex) -> RuleFinding | None:
     """Find multicast from other hosts that reached a host's interface."""
     own = _local_addresses(case)
     delivered = [stream for stream in case.all(GroupArrived) if stream.source not in own]
-    sources = names(stream.source for stream in delivered)
-    return found(
-        f"datagrams for {names(stream.group for stream in delivered)} arrived from {sources}", delivered
+    sources = join_names(stream.source for stream in delivered)
+    return make_finding(
+        f"datagrams for {join_names(stream.group for stream in delivered)} arrived from {sources}", delivered
     )
 
 
-def _logged(case: Complaint, *kinds: Totem) -> tuple[TotemLogged, ...]:
+def _logged(case: FactIndex, *kinds: Totem) -> tuple[TotemLogged, ...]:
     return tuple(event for event in case.all(TotemLogged) if event.what in kinds)
 
 
-def totem_lost_multicast(case: Complaint) -> Found | None:
+def find_corosync_multicast_loss(case: FactIndex) -> RuleFinding | None:
     """Detect that corosync failed to receive multicast while its token kept circulating."""
     lost = _logged(case, Totem.RETRANSMITS, Totem.DEAF) if _logged(case, Totem.DEAF) else ()
-    return found(f"corosync {names(event.what.description for event in lost)}", lost)
+    return make_finding(f"corosync {join_names(event.what.description for event in lost)}", lost)
 
 
-def totem_asks_again(case: Complaint) -> Found | None:
+def find_corosync_retransmits(case: FactIndex) -> RuleFinding | None:
     """Detect corosync retransmit requests that are not accompanied by a receive failure."""
     again = _logged(case, Totem.RETRANSMITS) if not _logged(case, Totem.DEAF) else ()
-    return found(f"corosync {names(event.what.description for event in again)}", again)
+    return make_finding(f"corosync {join_names(event.what.description for event in again)}", again)
 
 
-def totem_lost_its_token(case: Complaint) -> Found | None:
+def find_corosync_token_loss(case: FactIndex) -> RuleFinding | None:
     """Detect that corosync lost its token without logging any multicast loss."""
     lost = _logged(case, Totem.RING_LOST) if not _logged(case, Totem.RETRANSMITS, Totem.DEAF) else ()
-    return found("corosync lost its token", lost)
+    return make_finding("corosync lost its token", lost)
 
 
-def totem_disagrees(case: Complaint) -> Found | None:
+def find_corosync_membership_conflict(case: FactIndex) -> RuleFinding | None:
     """Detect that corosync reaches some nodes but cannot agree with them on the membership."""
-    return found(f"corosync {Totem.DISAGREES.description}", _logged(case, Totem.DISAGREES))
+    return make_finding(f"corosync {Totem.DISAGREES.description}", _logged(case, Totem.DISAGREES))
 
 
-def totem_lost_a_link(case: Complaint) -> Found | None:
+def find_corosync_link_down(case: FactIndex) -> RuleFinding | None:
     """Detect that a kronosnet link stopped responding."""
-    return found(f"corosync {Totem.LINK_DOWN.description}", _logged(case, Totem.LINK_DOWN))
+    return make_finding(f"corosync {Totem.LINK_DOWN.description}", _logged(case, Totem.LINK_DOWN))
 
 
-def totem_cannot_form(case: Complaint) -> Found | None:
+def find_cluster_formation_failure(case: FactIndex) -> RuleFinding | None:
     """Detect that corosync logged that it cannot form a cluster."""
-    return found("corosync cannot form a cluster", _logged(case, Totem.CANNOT_FORM))
+    return make_finding("corosync cannot form a cluster", _logged(case, Totem.CANNOT_FORM))
 
 
-def totem_is_on_loopback(case: Complaint) -> Found | None:
+def find_corosync_on_loopback(case: FactIndex) -> RuleFinding | None:
     """Detect that corosync is bound to 127.0.0.1."""
     links = [link for link in case.all(ClusterLink) if link.address.startswith("127.")]
-    return found("corosync is bound to 127.0.0.1", (*_logged(case, Totem.LOOPBACK), *links))
+    return make_finding("corosync is bound to 127.0.0.1", (*_logged(case, Totem.LOOPBACK), *links))
 
 
-def totem_was_not_scheduled(case: Complaint) -> Found | None:
+def find_corosync_scheduling_pause(case: FactIndex) -> RuleFinding | None:
     """Detect that a host was too busy to schedule corosync."""
-    return found("corosync was not scheduled in time", _logged(case, Totem.BLOCKED))
+    return make_finding("corosync was not scheduled in time", _logged(case, Totem.BLOCKED))
 
 
-def totem_goes_by_unicast(case: Complaint) -> Found | None:
+def find_unicast_transport(case: FactIndex) -> RuleFinding | None:
     """Detect that the cluster uses a transport that needs no multicast."""
     settings = [config for config in case.all(TotemSettings) if config.transport in _UNICAST_TRANSPORTS]
-    return found(f"corosync's transport is {names(config.transport for config in settings)}", settings)
+    return make_finding(
+        f"corosync's transport is {join_names(config.transport for config in settings)}", settings
+    )
 
 
-def totem_mtu_too_large(case: Complaint) -> Found | None:
+def find_oversized_netmtu(case: FactIndex) -> RuleFinding | None:
     """Detect that corosync's netmtu exceeds the MTU of a cluster interface."""
     mtus = [port for port in case.all(InterfaceMtu) if port.interface in _cluster_interfaces(case)]
     for settings in case.all(TotemSettings):
         small = [port for port in mtus if settings.mtu is not None and port.mtu < settings.mtu]
         if small:
             text = f"netmtu is {settings.mtu}, but the MTU of {small[0].interface} is {small[0].mtu}"
-            return found(text, (settings, *small))
+            return make_finding(text, (settings, *small))
     return None
 
 
-def _cluster_interfaces(case: Complaint) -> set[str]:
+def _cluster_interfaces(case: FactIndex) -> set[str]:
     hosts = dict.fromkeys(host_address.where for host_address in case.all(HostAddress))
-    return {name for host in hosts for name in interfaces_of_cluster(case, host)}
+    return {name for host in hosts for name in cluster_interfaces(case, host)}
 
 
-def long_pings_lost(case: Complaint) -> Found | None:
+def find_large_ping_loss(case: FactIndex) -> RuleFinding | None:
     """Find pings of a size used by hosts or corosync that were all lost while shorter packets arrived."""
     mtus = [port.mtu for port in case.all(InterfaceMtu) if port.interface != "lo"]
     mtus += [config.mtu for config in case.all(TotemSettings) if config.mtu is not None]
@@ -206,30 +210,30 @@ def long_pings_lost(case: Complaint) -> Found | None:
         if ping.sent and not ping.received and min(delivered, default=ping.size) < ping.size
         if ping.size <= max(mtus, default=_DEFAULT_MTU)
     ]
-    sizes = names(f"{ping.size} bytes" for ping in lost)
-    peers = names(ping.peer for ping in lost)
-    return found(f"pings of {sizes} to {peers} were lost, but smaller packets were delivered", lost)
+    sizes = join_names(f"{ping.size} bytes" for ping in lost)
+    peers = join_names(ping.peer for ping in lost)
+    return make_finding(f"pings of {sizes} to {peers} were lost, but smaller packets were delivered", lost)
 
 
-def totem_mtu_is_jumbo(case: Complaint) -> Found | None:
+def find_jumbo_netmtu(case: FactIndex) -> RuleFinding | None:
     """Detect a netmtu above the usual MTU when no interface is known to support jumbo frames."""
     large = [
         config for config in case.all(TotemSettings) if config.mtu is not None and config.mtu > _DEFAULT_MTU
     ]
     wide = any(port.mtu > _DEFAULT_MTU and port.interface != "lo" for port in case.all(InterfaceMtu))
-    return found(f"netmtu is {names(str(config.mtu) for config in large)}", () if wide else large)
+    return make_finding(f"netmtu is {join_names(str(config.mtu) for config in large)}", () if wide else large)
 
 
-def tunnel_floods_by_group(case: Complaint) -> Found | None:
+def find_multicast_vxlans(case: FactIndex) -> RuleFinding | None:
     """Find VXLANs that flood through a multicast group of the underlay network."""
     tunnels = case.all(TunnelGroup)
-    description = names(f"{tunnel.interface or 'a VXLAN'} to {tunnel.group}" for tunnel in tunnels)
-    return found(
+    description = join_names(f"{tunnel.interface or 'a VXLAN'} to {tunnel.group}" for tunnel in tunnels)
+    return make_finding(
         f"VXLAN flooding depends on a multicast group in the underlay network: {description}", tunnels
     )
 
 
-def tunnel_joins_on_a_port(case: Complaint) -> Found | None:
+def find_vxlan_on_bridge_port(case: FactIndex) -> RuleFinding | None:
     """Find VXLANs that joined their group on a bridge port, whose packets all go to the bridge."""
     wrong = [
         (tunnel, port)
@@ -240,10 +244,10 @@ def tunnel_joins_on_a_port(case: Complaint) -> Found | None:
         f"{tunnel.interface or 'a VXLAN'} uses {tunnel.via}, which is a port of {port.bridge}"
         for tunnel, port in wrong
     )
-    return found(names(texts), [fact for pair in wrong for fact in pair])
+    return make_finding(join_names(texts), [fact for pair in wrong for fact in pair])
 
 
-def joined_on_a_port(case: Complaint) -> Found | None:
+def find_join_on_bridge_port(case: FactIndex) -> RuleFinding | None:
     """Find groups that a program joined on a bridge port, whose packets all go to the bridge."""
     of_tunnels = {tunnel.group for tunnel in case.all(TunnelGroup)}
     wrong = [
@@ -256,62 +260,65 @@ def joined_on_a_port(case: Complaint) -> Found | None:
         f"{membership.group} is joined on {membership.interface}, which is a port of {port.bridge}"
         for membership, port in wrong
     )
-    return found(names(texts), [fact for pair in wrong for fact in pair])
+    return make_finding(join_names(texts), [fact for pair in wrong for fact in pair])
 
 
-def _port_of_bridge(case: Complaint, host: str, interface: str) -> InterfaceMtu | None:
+def _port_of_bridge(case: FactIndex, host: str, interface: str) -> InterfaceMtu | None:
     """Return the fact showing that a host's interface is a bridge port, or None."""
     ports = (port for port in case.all(InterfaceMtu) if port.bridge and port.interface == interface)
-    return next((port for port in ports if interface and case.alike(port.where, host)), None)
+    return next((port for port in ports if interface and case.may_be_same_host(port.where, host)), None)
 
 
-def joins_were_refused(case: Complaint) -> Found | None:
+def find_rejected_joins(case: FactIndex) -> RuleFinding | None:
     """Find programs that reported that the kernel rejected a join."""
     refused = case.all(JoinRefused)
-    at = names(join.where for join in refused) or "a host"
-    groups = names(join.group for join in refused) or "a group"
-    return found(f"the kernel on {at} rejected a join for {groups}: no buffer space available", refused)
+    at = join_names(join.where for join in refused) or "a host"
+    groups = join_names(join.group for join in refused) or "a group"
+    return make_finding(
+        f"the kernel on {at} rejected a join for {groups}: no buffer space available", refused
+    )
 
 
-def memberships_are_at_their_limit(case: Complaint) -> Found | None:
+def find_membership_limit_reached(case: FactIndex) -> RuleFinding | None:
     """Find a host that has joined at least as many groups as the per-socket limit."""
     limits = [setting for setting in case.all(KernelSetting) if setting.name == "igmp_max_memberships"]
     for limit in limits:
         joined = [
             membership
             for membership in case.all(GroupJoined)
-            if case.alike(membership.where, limit.where) and ip_address(membership.group).version == 4
+            if case.may_be_same_host(membership.where, limit.where)
+            and ip_address(membership.group).version == 4
         ]
         if len(joined) >= limit.value > 0:
             text = f"the host has joined {len(joined)} groups, and the limit per socket is {limit.value}"
-            return found(text, (limit, *joined))
+            return make_finding(text, (limit, *joined))
     return None
 
 
 # --- firewalls -------------------------------------------------------------------------------------------
 
 
-def filter_drops_igmp(case: Complaint) -> Found | None:
+def filter_drops_igmp(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that drop IGMP."""
     return _drops(case, Filtered.IGMP)
 
 
-def filter_drops_multicast(case: Complaint) -> Found | None:
+def filter_drops_multicast(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that drop multicast."""
     return _drops(case, Filtered.MULTICAST)
 
 
-def filter_drops_reports(case: Complaint) -> Found | None:
+def filter_drops_reports(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that drop outgoing membership reports."""
     return _drops(case, Filtered.REPORTS)
 
 
-def filter_drops_sent(case: Complaint) -> Found | None:
+def filter_drops_sent(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that drop outgoing traffic to the cluster's group."""
     return _drops(case, Filtered.SENT)
 
 
-def filter_drops_probe(case: Complaint) -> Found | None:
+def filter_drops_probe(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that drop omping's multicast but accept the cluster's."""
     figures = [
         result
@@ -323,59 +330,59 @@ def filter_drops_probe(case: Complaint) -> Found | None:
     return _drops(case, Filtered.PROBE)
 
 
-def filter_may_drop_igmp(case: Complaint) -> Found | None:
+def filter_may_drop_igmp(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that may drop IGMP, depending on information missing from the input."""
     filters = _filters(case, Filtered.IGMP, None)
-    return found(_describe_rules(filters, "may drop"), filters)
+    return make_finding(_describe_rules(filters, "may drop"), filters)
 
 
-def never_came_or_may_be_dropped(case: Complaint) -> Found | None:
+def find_possible_firewall_loss(case: FactIndex) -> RuleFinding | None:
     """Find peers whose multicast never arrived, and mention any firewall that may drop it."""
-    lost = never_came(case)
+    lost = find_total_loss(case)
     filters = _filters(case, Filtered.MULTICAST, None)
     if lost is None or not filters:
         return lost
-    return found(f"{lost.text}; {_describe_rules(filters, 'may drop')}", (*lost.facts, *filters))
+    return make_finding(f"{lost.text}; {_describe_rules(filters, 'may drop')}", (*lost.facts, *filters))
 
 
-def filter_lets_igmp(case: Complaint) -> Found | None:
+def filter_accepts_igmp(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that drop IGMP in general but accept it from the cluster."""
     return _accepts(case, Filtered.IGMP)
 
 
-def filter_lets_multicast(case: Complaint) -> Found | None:
+def filter_accepts_multicast(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that drop multicast in general but accept it from the cluster."""
     return _accepts(case, Filtered.MULTICAST)
 
 
-def _accepts(case: Complaint, traffic: Filtered) -> Found | None:
+def _accepts(case: FactIndex, traffic: Filtered) -> RuleFinding | None:
     filters = _filters(case, traffic, False)
-    accepted = names(
+    accepted = join_names(
         origin.interface or origin.network
         for firewall in filters
         for origin in firewall.origins
         if origin.drops is False
     )
-    at = names(firewall.where for firewall in filters) or "a host"
-    return found(f"{at} accepts packets from {accepted or 'the cluster'}", filters)
+    at = join_names(firewall.where for firewall in filters) or "a host"
+    return make_finding(f"{at} accepts packets from {accepted or 'the cluster'}", filters)
 
 
-def _filters(case: Complaint, traffic: Filtered, sure: bool | None) -> list[HostFilter]:
+def _filters(case: FactIndex, traffic: Filtered, sure: bool | None) -> list[HostFilter]:
     matching = [
         firewall
         for firewall in case.all(HostFilter)
         if firewall.drops is traffic and firewall.family is case.family
     ]
-    return [firewall for firewall in matching if drops(case, firewall) is sure]
+    return [firewall for firewall in matching if drops_cluster_traffic(case, firewall) is sure]
 
 
-def _drops(case: Complaint, traffic: Filtered) -> Found | None:
+def _drops(case: FactIndex, traffic: Filtered) -> RuleFinding | None:
     filters = _filters(case, traffic, True)
-    return found(_describe_rules(filters, "drops"), filters)
+    return make_finding(_describe_rules(filters, "drops"), filters)
 
 
 def _describe_rules(filters: Sequence[HostFilter], does: str) -> str:
     """Describe the effect of the firewalls, quoting the responsible rules or policies."""
     rules = "; ".join(dict.fromkeys(firewall.words for firewall in filters))
-    at = names(firewall.where for firewall in filters) or "a host"
-    return f"{at} {does} {names(firewall.what for firewall in filters)}: {rules}"
+    at = join_names(firewall.where for firewall in filters) or "a host"
+    return f"{at} {does} {join_names(firewall.traffic for firewall in filters)}: {rules}"

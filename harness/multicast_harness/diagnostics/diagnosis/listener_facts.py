@@ -11,12 +11,12 @@ from collections.abc import Iterator
 from multicast_harness.diagnostics.diagnosis.facts import Fact, Family, GroupFlooded, NoQuerier, QuerierSeen
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.listening.queriers import QUERY_INTERVAL_S
-from multicast_harness.net.protocols.listening.summary import HeardNetwork, Summary
+from multicast_harness.net.protocols.listening.summary import NetworkSummary, Summary
 
 _FAMILIES = {Dialect.IGMP: Family.IGMP, Dialect.MLD: Family.MLD}
 
 
-def facts_of(summary: Summary, interface: str) -> tuple[Fact, ...]:
+def facts_from_summary(summary: Summary, interface: str) -> tuple[Fact, ...]:
     """Return the facts in a summary. ``interface`` is the interface that was listened on."""
     return (
         *(fact for network in summary.networks for fact in _network_facts(network, summary, interface)),
@@ -24,9 +24,9 @@ def facts_of(summary: Summary, interface: str) -> tuple[Fact, ...]:
     )
 
 
-def _network_facts(network: HeardNetwork, summary: Summary, interface: str) -> Iterator[Fact]:
+def _network_facts(network: NetworkSummary, summary: Summary, interface: str) -> Iterator[Fact]:
     family, vlan = _FAMILIES[network.dialect], ".".join(map(str, network.vlans))
-    if network.asked and not network.lost:
+    if network.has_query and not network.querier_timed_out:
         for querier in network.queriers:
             if querier.general:
                 yield QuerierSeen(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness.diagnostics.diagnosis.fact_index import Complaint, is_zero
+from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex, is_unspecified_address
 from multicast_harness.diagnostics.diagnosis.facts import (
     GroupFlooded,
     GroupReported,
@@ -16,8 +16,8 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     TableOverflow,
     TrunkLacks,
 )
-from multicast_harness.diagnostics.diagnosis.findings import Found, found, names
-from multicast_harness.diagnostics.diagnosis.probe_findings import is_alias
+from multicast_harness.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness.diagnostics.diagnosis.probe_findings import is_link_local_alias
 
 _RESPONSE_S = 10.0
 """The default maximum response time (RFC 9776 section 8.3)."""
@@ -31,12 +31,12 @@ def _in_vlan(vlan: str) -> str:
     return f" in VLAN {vlan}" if vlan else ""
 
 
-def nobody_queries(case: Complaint) -> Found | None:
+def find_missing_querier(case: FactIndex) -> RuleFinding | None:
     """Find reports of a missing querier that no other fact contradicts for the same VLAN."""
     vlans = {querier.vlan for querier in case.queriers}
     unclear = set(case.unclear_vlans)
     missing = [
-        absence for absence in case.nobody_queries if absence.vlan not in vlans and absence not in unclear
+        absence for absence in case.missing_queriers if absence.vlan not in vlans and absence not in unclear
     ]
     texts = []
     for absence in missing:
@@ -47,29 +47,33 @@ def nobody_queries(case: Complaint) -> Found | None:
             text = f"no query was received for {absence.heard_for_s:.0f} s"
         at = f" on {absence.where}" if absence.where else ""
         texts.append(f"{text}{_in_vlan(absence.vlan)}{at}")
-    return found("; ".join(dict.fromkeys(texts)), missing)
+    return make_finding("; ".join(dict.fromkeys(texts)), missing)
 
 
-def somebody_queries(case: Complaint) -> Found | None:
+def find_active_queriers(case: FactIndex) -> RuleFinding | None:
     """Find queriers with an address, provided that no relevant VLAN is reported to lack one."""
-    queriers = case.queriers if not nobody_queries(case) else ()
-    known = names(f"{called(querier)}{_in_vlan(querier.vlan)}" for querier in queriers)
-    return found(f"there is a querier: {known}", queriers)
+    queriers = case.queriers if not find_missing_querier(case) else ()
+    known = join_names(f"{querier_label(querier)}{_in_vlan(querier.vlan)}" for querier in queriers)
+    return make_finding(f"there is a querier: {known}", queriers)
 
 
-def called(one: QuerierSeen) -> str:
+def querier_label(one: QuerierSeen) -> str:
     """Return a querier's address or, if the switch does not report it, a description of its port."""
     return one.address or f"a device on port {one.port}"
 
 
-def snoops(case: Complaint) -> Found | None:
+def find_snooping_enabled(case: FactIndex) -> RuleFinding | None:
     """Find switches with snooping enabled."""
-    return found(
-        f"snooping is enabled on {names(switch.where or 'a switch' for switch in case.snoops)}", case.snoops
+    return make_finding(
+        (
+            "snooping is enabled on "
+            f"{join_names(switch.where or 'a switch' for switch in case.snooping_switches)}"
+        ),
+        case.snooping_switches,
     )
 
 
-def own_querier_on(case: Complaint) -> Found | None:
+def find_local_querier_enabled(case: FactIndex) -> RuleFinding | None:
     """Find switches whose own querier is enabled."""
     querying = [
         switch
@@ -77,44 +81,52 @@ def own_querier_on(case: Complaint) -> Found | None:
         if switch.querier
         and switch.on is not False
         and switch.family is case.family
-        and case.here(switch.vlan)
+        and case.may_be_cluster_vlan(switch.vlan)
     ]
-    return found(
-        f"the querier is enabled on {names(switch.where or 'a switch' for switch in querying)}", querying
+    return make_finding(
+        f"the querier is enabled on {join_names(switch.where or 'a switch' for switch in querying)}", querying
     )
 
 
-def nobody_is_told_to_ask(case: Complaint) -> Found | None:
+def find_querier_not_configured(case: FactIndex) -> RuleFinding | None:
     """Find snooping switches whose querier is disabled, provided that no other querier is known."""
-    if case.queriers or own_querier_on(case) or only_linux_snoops(case) or own_querier_in_other_vlan(case):
+    if (
+        case.queriers
+        or find_local_querier_enabled(case)
+        or find_linux_only_snooping(case)
+        or find_local_querier_in_other_vlan(case)
+    ):
         return None
-    silent = [switch for switch in case.snoops if switch.querier is False]
-    return found(
-        f"no querier is configured on {names(switch.where or 'a switch' for switch in silent)}", silent
+    silent = [switch for switch in case.snooping_switches if switch.querier is False]
+    return make_finding(
+        f"no querier is configured on {join_names(switch.where or 'a switch' for switch in silent)}", silent
     )
 
 
-def nobody_snoops(case: Complaint) -> Found | None:
+def find_snooping_disabled(case: FactIndex) -> RuleFinding | None:
     """Detect that snooping is disabled on all switches in the input."""
     settings = [
         switch for switch in case.all(Snooping) if switch.family is case.family and switch.on is not None
     ]
     if any(switch.on for switch in settings):
         return None
-    return found(
-        f"snooping is disabled on {names(switch.where or 'the switch' for switch in settings)}", settings
+    return make_finding(
+        f"snooping is disabled on {join_names(switch.where or 'the switch' for switch in settings)}", settings
     )
 
 
-def only_linux_snoops(case: Complaint) -> Found | None:
+def find_linux_only_snooping(case: FactIndex) -> RuleFinding | None:
     """Detect that the only known snooping switches are Linux bridges without their own querier."""
-    if any(not switch.linux or switch.querier for switch in case.snoops):
+    if any(not switch.linux or switch.querier for switch in case.snooping_switches):
         return None
-    bridges = names(switch.where for switch in case.snoops)
-    return found(f"the only device known to have snooping enabled is the Linux bridge {bridges}", case.snoops)
+    bridges = join_names(switch.where for switch in case.snooping_switches)
+    return make_finding(
+        f"the only device known to have snooping enabled is the Linux bridge {bridges}",
+        case.snooping_switches,
+    )
 
 
-def no_router_port(case: Complaint) -> Found | None:
+def find_missing_router_port(case: FactIndex) -> RuleFinding | None:
     """Find switches that have no router port in a VLAN without a known querier.
 
     A switch that is itself the querier needs no router port.
@@ -125,25 +137,31 @@ def no_router_port(case: Complaint) -> Found | None:
     others = {absence.vlan for absence in case.unclear_vlans} | {
         querier.vlan for querier in case.queriers_anywhere
     }
-    empty = [entry for entry in empty if case.here(entry.vlan) and not (entry.vlan and entry.vlan in others)]
-    switches = names((entry.where or "a switch") + _in_vlan(entry.vlan) for entry in empty)
-    return found(f"there is no router port on {switches}", empty)
+    empty = [
+        entry
+        for entry in empty
+        if case.may_be_cluster_vlan(entry.vlan) and not (entry.vlan and entry.vlan in others)
+    ]
+    switches = join_names((entry.where or "a switch") + _in_vlan(entry.vlan) for entry in empty)
+    return make_finding(f"there is no router port on {switches}", empty)
 
 
-def zero_querier(case: Complaint) -> Found | None:
+def find_zero_source_queries(case: FactIndex) -> RuleFinding | None:
     """Find queries with the source address 0.0.0.0."""
     zero = [querier for querier in case.all(QuerierSeen) if querier.address == "0.0.0.0"]  # noqa: S104  not a bind address
-    places = names((querier.where or "the network") + _in_vlan(querier.vlan) for querier in zero)
-    return found(f"queries with source address 0.0.0.0 were seen on {places}", zero)
+    places = join_names((querier.where or "the network") + _in_vlan(querier.vlan) for querier in zero)
+    return make_finding(f"queries with source address 0.0.0.0 were seen on {places}", zero)
 
 
-def bridge_queries_from_zero(case: Complaint) -> Found | None:
+def find_zero_source_bridges(case: FactIndex) -> RuleFinding | None:
     """Find Linux bridges whose querier is enabled but does not use the interface's address."""
-    zero = [switch for switch in case.snoops if switch.querier and switch.zero_source]
-    return found(f"the querier on {names(switch.where for switch in zero)} sends queries from 0.0.0.0", zero)
+    zero = [switch for switch in case.snooping_switches if switch.querier and switch.zero_source]
+    return make_finding(
+        f"the querier on {join_names(switch.where for switch in zero)} sends queries from 0.0.0.0", zero
+    )
 
 
-def queries_too_rare(case: Complaint) -> Found | None:
+def find_long_query_interval(case: FactIndex) -> RuleFinding | None:
     """Find a query interval that is at least as long as a switch's membership interval."""
     for every_s, querier, switch in _query_intervals(case):
         if switch.membership_s is not None and every_s >= switch.membership_s:
@@ -153,12 +171,12 @@ def queries_too_rare(case: Complaint) -> Found | None:
     return None
 
 
-def queries_rarer_than_usual(case: Complaint) -> Found | None:
+def find_interval_above_default_timeout(case: FactIndex) -> RuleFinding | None:
     """Find a query interval that reaches the default membership interval, if the actual one is unknown.
 
     This can explain a loss, but is not reported if nothing was lost.
     """
-    if not case.troubled:
+    if not case.has_symptoms:
         return None
     for every_s, querier, switch in _query_intervals(case):
         if switch.membership_s is None and every_s >= _MEMBERSHIP_S:
@@ -167,7 +185,7 @@ def queries_rarer_than_usual(case: Complaint) -> Found | None:
     return None
 
 
-def answers_too_late(case: Complaint) -> Found | None:
+def find_expiry_before_response(case: FactIndex) -> RuleFinding | None:
     """Find a membership interval that lasts until the next query but not until all hosts have responded."""
     for every_s, querier, switch in _query_intervals(case):
         response_s = switch.response_s or _RESPONSE_S
@@ -180,7 +198,7 @@ def answers_too_late(case: Complaint) -> Found | None:
     return None
 
 
-def router_ports_age(case: Complaint) -> Found | None:
+def find_router_port_expiry(case: FactIndex) -> RuleFinding | None:
     """Find a switch whose router ports expire before the next query."""
     for every_s, querier, switch in _query_intervals(case):
         if switch.router_port_s and every_s >= switch.router_port_s and querier is not switch:
@@ -190,56 +208,58 @@ def router_ports_age(case: Complaint) -> Found | None:
     return None
 
 
-def ages_within_a_usual_interval(case: Complaint) -> Found | None:
+def find_short_membership_timeout(case: FactIndex) -> RuleFinding | None:
     """Find membership intervals within the default query interval, if the actual one is unknown.
 
     This can explain a loss, but is not reported if nothing was lost.
     """
-    if not case.troubled or next(_query_intervals(case), None) is not None:
+    if not case.has_symptoms or next(_query_intervals(case), None) is not None:
         return None
     early = [
-        switch for switch in case.snoops if switch.membership_s and switch.membership_s <= _QUERY_INTERVAL_S
+        switch
+        for switch in case.snooping_switches
+        if switch.membership_s and switch.membership_s <= _QUERY_INTERVAL_S
     ]
-    at = names(switch.where or "the switch" for switch in early)
+    at = join_names(switch.where or "the switch" for switch in early)
     shortest_s = min((switch.membership_s or 0 for switch in early), default=0)
-    return found(f"memberships on {at} expire after {shortest_s:g} s", early)
+    return make_finding(f"memberships on {at} expire after {shortest_s:g} s", early)
 
 
-def _query_intervals(case: Complaint) -> Iterator[tuple[float, Snooping | QuerierSeen, Snooping]]:
+def _query_intervals(case: FactIndex) -> Iterator[tuple[float, Snooping | QuerierSeen, Snooping]]:
     """Yield (query interval, querier, snooping switch in the same VLAN), longest interval first."""
     intervals: list[tuple[float, Snooping | QuerierSeen]] = [
         (querier.interval_s, querier) for querier in case.queriers if querier.interval_s is not None
     ]
     intervals += [
         (switch.query_interval_s, switch)
-        for switch in case.snoops
+        for switch in case.snooping_switches
         if switch.querier and switch.query_interval_s is not None
     ]
     for every_s, querier in sorted(intervals, key=lambda pair: -pair[0]):
-        for switch in case.snoops:
+        for switch in case.snooping_switches:
             if not querier.vlan or not switch.vlan or querier.vlan == switch.vlan:
                 yield every_s, querier, switch
 
 
 def _interval_mismatch(
     every_s: float, querier: Snooping | QuerierSeen, switch: Snooping, ages: str
-) -> Found | None:
+) -> RuleFinding | None:
     text = f"queries are sent every {every_s:g} s, but {ages.format(switch.where or 'the switch')}"
-    return found(text, dict.fromkeys((querier, switch)))
+    return make_finding(text, dict.fromkeys((querier, switch)))
 
 
-def several_ask(case: Complaint) -> Found | None:
+def find_competing_queriers(case: FactIndex) -> RuleFinding | None:
     """Find queriers that keep querying although another querier has a lower address."""
     losers = [querier for querier in case.queriers if querier.after_losing > 1]
-    others = names(called(querier) for querier in case.queriers if querier not in losers)
+    others = join_names(querier_label(querier) for querier in case.queriers if querier not in losers)
     text = (
-        f"{names(called(querier) for querier in losers)} keeps sending queries although "
+        f"{join_names(querier_label(querier) for querier in losers)} keeps sending queries although "
         f"{others or 'another querier'} is also active"
     )
-    return found(text, losers)
+    return make_finding(text, losers)
 
 
-def several_are_elected(case: Complaint) -> Found | None:
+def find_multiple_elected_queriers(case: FactIndex) -> RuleFinding | None:
     """Find a VLAN in which several devices each claim to be the querier."""
     own: dict[str, dict[str, QuerierSeen]] = {}
     for querier in case.queriers:
@@ -248,14 +268,14 @@ def several_are_elected(case: Complaint) -> Found | None:
     for vlan, by_device in own.items():
         elected = tuple(by_device.values())
         if len({querier.address for querier in elected}) > 1:
-            devices = names(f"{querier.where} ({called(querier)})" for querier in elected)
-            return found(f"{devices} each claim to be the querier for VLAN {vlan}", elected)
+            devices = join_names(f"{querier.where} ({querier_label(querier)})" for querier in elected)
+            return make_finding(f"{devices} each claim to be the querier for VLAN {vlan}", elected)
     return None
 
 
-def reads_older_versions(case: Complaint) -> Found | None:
+def find_version_mismatch(case: FactIndex) -> RuleFinding | None:
     """Find a switch that supports only versions older than the querier's, which hosts use to report."""
-    for switch in case.snoops:
+    for switch in case.snooping_switches:
         versions = [
             querier.version
             for querier in case.queriers
@@ -270,58 +290,62 @@ def reads_older_versions(case: Complaint) -> Found | None:
                 f"the querier uses {family} version {min(versions)}, but {at} only supports up to "
                 f"version {switch.version}"
             )
-            return found(
+            return make_finding(
                 text, (switch, *(querier for querier in case.queriers if querier.version == min(versions)))
             )
     return None
 
 
-def reports_are_not_entered(case: Complaint) -> Found | None:
+def find_unlearned_groups(case: FactIndex) -> RuleFinding | None:
     """Detect that the group tables are not empty but contain no group that was reported in version 3."""
     known = {entry.group for entry in case.all(Members)}
     newest = [report for report in case.all(GroupReported) if (report.version or 0) > 2]
     if not known or any(report.group in known for report in newest):
         return None
-    groups = names(report.group for report in newest)
+    groups = join_names(report.group for report in newest)
     text = f"hosts sent version 3 reports for {groups}, but no group table has a matching entry"
-    return found(text, newest)
+    return make_finding(text, newest)
 
 
-def trunk_lacks_vlan(case: Complaint) -> Found | None:
+def find_vlan_missing_from_trunk(case: FactIndex) -> RuleFinding | None:
     """Find trunks that lack a VLAN present on the peer switch, unless only multicast was lost."""
-    if not case.troubled or (case.cut_off and not case.silent):
+    if not case.has_symptoms or (case.pairs_with_outage and not case.unresponsive_peers):
         return None
     with_querier = {(switch.where.lower(), switch.vlan) for switch in case.all(Snooping)}
     missing = [
         (trunk, vlan)
         for trunk in case.all(TrunkLacks)
         for vlan in trunk.vlans
-        if case.here(vlan) and any((word, vlan) in with_querier for word in trunk.to.lower().split())
+        if case.may_be_cluster_vlan(vlan)
+        and any((word, vlan) in with_querier for word in trunk.to.lower().split())
     ]
     texts = (
         f"{trunk.port} on {trunk.where} ({trunk.to}) does not carry VLAN {vlan}" for trunk, vlan in missing
     )
-    return found(names(texts), (trunk for trunk, _ in missing))
+    return make_finding(join_names(texts), (trunk for trunk, _ in missing))
 
 
-def other_vlan_has_one(case: Complaint) -> Found | None:
+def find_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
     """Detect that one VLAN has a querier while another VLAN, or the cluster's VLAN, has none."""
     if case.unclear_vlans:
         return None
     with_querier = [querier for querier in case.queriers_anywhere if querier.vlan]
     queried = {querier.vlan for querier in with_querier}
-    missing = [absence for absence in case.nobody_queries if absence.vlan and absence.vlan not in queried]
-    text = f"VLAN {names(querier.vlan for querier in with_querier)} has a querier"
-    if with_querier and case.vlans and not missing and not case.queriers and case.cut_off:
-        return found(f"{text}, but the cluster is in VLAN {names(sorted(case.vlans))}", with_querier)
+    missing = [absence for absence in case.missing_queriers if absence.vlan and absence.vlan not in queried]
+    text = f"VLAN {join_names(querier.vlan for querier in with_querier)} has a querier"
+    if with_querier and case.vlans and not missing and not case.queriers and case.pairs_with_outage:
+        return make_finding(
+            f"{text}, but the cluster is in VLAN {join_names(sorted(case.vlans))}", with_querier
+        )
     if not missing or not with_querier:
         return None
-    return found(
-        f"{text}, but VLAN {names(absence.vlan for absence in missing)} has none", (*with_querier, *missing)
+    return make_finding(
+        f"{text}, but VLAN {join_names(absence.vlan for absence in missing)} has none",
+        (*with_querier, *missing),
     )
 
 
-def own_querier_in_other_vlan(case: Complaint) -> Found | None:
+def find_local_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
     """Detect that the switches have a querier configured in another VLAN but not in the cluster's."""
     own = [
         switch for switch in case.all(Snooping) if switch.on and switch.family is case.family and switch.vlan
@@ -329,46 +353,51 @@ def own_querier_in_other_vlan(case: Complaint) -> Found | None:
     here = [switch for switch in own if switch.vlan in case.vlans]
     elsewhere = [switch for switch in own if switch.querier and switch not in here]
     candidates = [switch for switch in here if switch.querier is not False]
-    if not here or candidates or not elsewhere or case.queriers or not case.cut_off:
+    if not here or candidates or not elsewhere or case.queriers or not case.pairs_with_outage:
         return None
     text = (
-        f"VLAN {names(switch.vlan for switch in elsewhere)} has a querier, but the cluster is in "
-        f"VLAN {names(sorted(case.vlans))}, where no switch has a querier enabled"
+        f"VLAN {join_names(switch.vlan for switch in elsewhere)} has a querier, but the cluster is in "
+        f"VLAN {join_names(sorted(case.vlans))}, where no switch has a querier enabled"
     )
-    return found(text, (*elsewhere, *here))
+    return make_finding(text, (*elsewhere, *here))
 
 
-def querier_of_other_network(case: Complaint) -> Found | None:
+def find_querier_in_other_network(case: FactIndex) -> RuleFinding | None:
     """Detect that all known queriers have addresses outside the cluster's network."""
-    others = case.queriers_of_other_networks if case.cut_off and not case.queriers else ()
-    queriers = names(f"{called(querier)} in VLAN {querier.vlan}" for querier in others)
-    return found(f"the querier is {queriers}, but the cluster is in {names(map(str, case.networks))}", others)
+    others = case.queriers_of_other_networks if case.pairs_with_outage and not case.queriers else ()
+    queriers = join_names(f"{querier_label(querier)} in VLAN {querier.vlan}" for querier in others)
+    return make_finding(
+        f"the querier is {queriers}, but the cluster is in {join_names(map(str, case.networks))}", others
+    )
 
 
-def other_family_has_one(case: Complaint) -> Found | None:
+def find_querier_for_other_family(case: FactIndex) -> RuleFinding | None:
     """Detect that only the other address family has a querier."""
     other = [
         querier
         for querier in case.all(QuerierSeen)
-        if querier.family is not case.family and not is_zero(querier.address)
+        if querier.family is not case.family and not is_unspecified_address(querier.address)
     ]
-    missing = case.nobody_queries
+    missing = case.missing_queriers
     if not other or not missing or case.queriers:
         return None
     text = (
-        f"{called(other[0])} sends {other[0].family.value} queries, but there is no {case.family.value} "
+        f"{querier_label(other[0])} sends {other[0].family.value} "
+        f"queries, but there is no {case.family.value} "
         "querier"
     )
-    return found(text, (*other, *missing))
+    return make_finding(text, (*other, *missing))
 
 
-def query_was_heard(case: Complaint) -> Found | None:
+def find_received_queries(case: FactIndex) -> RuleFinding | None:
     """Find queriers whose queries were received by another device."""
     remote = [querier for querier in case.queriers if not querier.own]
-    return found(f"queries were received from {names(called(querier) for querier in remote)}", remote)
+    return make_finding(
+        f"queries were received from {join_names(querier_label(querier) for querier in remote)}", remote
+    )
 
 
-def mtus_differ(case: Complaint) -> Found | None:
+def find_mtu_mismatch(case: FactIndex) -> RuleFinding | None:
     """Find a bridge or switch whose ports have different MTUs."""
     seen: dict[tuple[str, str], list[InterfaceMtu]] = {}
     for port in case.all(InterfaceMtu):
@@ -376,42 +405,45 @@ def mtus_differ(case: Complaint) -> Found | None:
             seen.setdefault((port.where, port.bridge), []).append(port)
     for (_, bridge), ports in seen.items():
         if len({port.mtu for port in ports}) > 1:
-            mtus = names(f"{port.interface} {port.mtu}" for port in ports)
-            return found(f"the ports of {bridge} have different MTUs: {mtus}", ports)
+            mtus = join_names(f"{port.interface} {port.mtu}" for port in ports)
+            return make_finding(f"the ports of {bridge} have different MTUs: {mtus}", ports)
     return None
 
 
-def alias_flooded(case: Complaint) -> Found | None:
+def find_flooded_aliases(case: FactIndex) -> RuleFinding | None:
     """Find flooded groups that share a MAC address with a group in 224.0.0.0/24."""
-    return _not_joined([stream for stream in case.all(GroupFlooded) if is_alias(stream.group)])
+    return _not_joined([stream for stream in case.all(GroupFlooded) if is_link_local_alias(stream.group)])
 
 
-def flooded(case: Complaint) -> Found | None:
+def find_flooded_groups(case: FactIndex) -> RuleFinding | None:
     """Find groups that arrived at a host that had not joined them."""
-    return _not_joined([stream for stream in case.all(GroupFlooded) if not is_alias(stream.group)])
+    return _not_joined([stream for stream in case.all(GroupFlooded) if not is_link_local_alias(stream.group)])
 
 
-def _not_joined(arrived: Sequence[GroupFlooded]) -> Found | None:
-    groups = names(stream.group for stream in arrived)
-    return found(f"this host received datagrams for {groups} without having joined", arrived)
+def _not_joined(arrived: Sequence[GroupFlooded]) -> RuleFinding | None:
+    groups = join_names(stream.group for stream in arrived)
+    return make_finding(f"this host received datagrams for {groups} without having joined", arrived)
 
 
-def table_was_full(case: Complaint) -> Found | None:
+def find_table_overflow(case: FactIndex) -> RuleFinding | None:
     """Find switches that reported a group table overflow."""
     full = case.all(TableOverflow)
-    at = names(overflow.interface or overflow.where for overflow in full)
+    at = join_names(overflow.interface or overflow.where for overflow in full)
     limit = next((f" ({overflow.limit} groups)" if overflow.limit else "" for overflow in full), "")
-    return found(f"the group table{limit} of {at or 'the switch'} was full", full)
+    return make_finding(f"the group table{limit} of {at or 'the switch'} was full", full)
 
 
-def table_is_full(case: Complaint) -> Found | None:
+def find_full_table(case: FactIndex) -> RuleFinding | None:
     """Detect that the number of known groups has reached a switch's table limit."""
     limits = [
-        switch for switch in case.snoops if switch.table_limit and case.groups_known() >= switch.table_limit
+        switch
+        for switch in case.snooping_switches
+        if switch.table_limit and case.count_group_entries() >= switch.table_limit
     ]
     if not limits:
         return None
     text = (
-        f"the switch has learned {case.groups_known()} groups, and its table limit is {limits[0].table_limit}"
+        f"the switch has learned {case.count_group_entries()} groups, "
+        f"and its table limit is {limits[0].table_limit}"
     )
-    return found(text, limits)
+    return make_finding(text, limits)

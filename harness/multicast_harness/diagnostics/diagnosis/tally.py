@@ -1,16 +1,16 @@
 """Incremental tracking of the reply sequence numbers received and the gaps between them.
 
 This is used both while a probe runs and when its output is parsed. Memory use is bounded: beyond
-``MOST_RUNS`` runs of consecutive replies, further gaps are not stored and the loss is marked as scattered.
+``MAX_RUNS`` runs of consecutive replies, further gaps are not stored and the loss is marked as scattered.
 """
 
 from __future__ import annotations
 
-MOST_RUNS = 1000
+MAX_RUNS = 1000
 """The maximum number of runs stored. Beyond this, the loss counts as scattered."""
 
 
-class Tally:
+class SequenceTracker:
     """The sequence numbers of the unicast or multicast replies from one peer."""
 
     __slots__ = ("_runs", "duplicates", "received", "scattered", "size")
@@ -22,7 +22,7 @@ class Tally:
         self.scattered = False
         self._runs: list[tuple[int, int]] = []
 
-    def answered(self, sequence: int, *, duplicate: bool = False, size: int | None = None) -> None:
+    def record_reply(self, sequence: int, *, duplicate: bool = False, size: int | None = None) -> None:
         """Count a reply. A reply that arrives out of order fills its gap."""
         if duplicate:
             self.duplicates += 1
@@ -53,7 +53,7 @@ class Tally:
         return tuple((before[1] + 1, after[0] - 1) for before, after in pairs)
 
     def _append(self, sequence: int) -> None:
-        if len(self._runs) < MOST_RUNS:
+        if len(self._runs) < MAX_RUNS:
             self._runs.append((sequence, sequence))
         else:
             self.scattered = True

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from multicast_harness.net.protocols.probes.program import Figures
+from multicast_harness.net.protocols.probes.program import PeerStatistics
 
 _MS = 1000.0
 
 
-def as_json(figures: Figures) -> dict[str, Any]:
+def as_json(figures: PeerStatistics) -> dict[str, Any]:
     """Return the unicast or multicast statistics of one peer. Missing values are None."""
     return {
         "sent": figures.sent,

@@ -21,23 +21,23 @@ from pathlib import Path
 from typing import NoReturn
 
 from multicast_harness.diagnostics.diagnosis import Cause, diagnose
-from multicast_harness.diagnostics.diagnosis.listener_facts import facts_of
-from multicast_harness.diagnostics.tools.listening import Capture, ListenOptions, Live, Source
+from multicast_harness.diagnostics.diagnosis.listener_facts import facts_from_summary
+from multicast_harness.diagnostics.tools.listening import CaptureFile, ListenOptions, LiveInterface, Source
 from multicast_harness.errors import ExitCode, HarnessError
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.listening import data, formatting
 from multicast_harness.net.protocols.listening.events import Event
-from multicast_harness.net.protocols.listening.listener import EVERY_PROTOCOL, Listener
+from multicast_harness.net.protocols.listening.listener import ALL_PROTOCOLS, Listener
 from multicast_harness.net.protocols.listening.summary import Summary
 from multicast_harness.net.sockets._platform import require_linux
 from multicast_harness.net.sockets.interfaces import Interface, interfaces
 from multicast_harness.net.wire.membership import Address
 
-DEFAULT_S = 130.0
+DEFAULT_DURATION_S = 130.0
 """The default listening time, slightly longer than the query interval of 125 s (RFC 9776 section 8.2)."""
-LONGEST_S = 86400.0
-MOST_CAUSES = 3
-MOST_EVENTS = 10_000
+MAX_DURATION_S = 86400.0
+MAX_CAUSES = 3
+MAX_EVENTS = 10_000
 """Maximum number of event lines, so that a flood of forged reports cannot fill a disk."""
 
 _DURATION = re.compile(r"([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)")
@@ -74,7 +74,7 @@ class _Parser(argparse.ArgumentParser):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Output:
+class OutputOptions:
     """Options for printing events and the summary."""
 
     wants_json: bool
@@ -100,7 +100,7 @@ def run(options: argparse.Namespace) -> int:
     """Run the command with parsed options. Raises HarnessError."""
     source = _source(options)
     listener = Listener(own=source.own(), groups=options.groups, protocols=_protocols(options))
-    output = Output(wants_json=options.json, verbose=options.verbose > 0)
+    output = OutputOptions(wants_json=options.json, verbose=options.verbose > 0)
     printer = Printer(output)
     request = ListenOptions(for_s=options.for_s, count=options.count, progress=not options.quiet)
     before = signal.signal(signal.SIGTERM, signal.default_int_handler)  # like Ctrl-C: print the summary
@@ -111,7 +111,7 @@ def run(options: argparse.Namespace) -> int:
     printer.finish(summary, source.name)
     if interrupted:
         return ExitCode.INTERRUPTED
-    return ExitCode.PASSED if summary.heard_a_querier else ExitCode.FAILED
+    return ExitCode.PASSED if summary.saw_querier else ExitCode.FAILED
 
 
 def _source(options: argparse.Namespace) -> Source:
@@ -120,14 +120,14 @@ def _source(options: argparse.Namespace) -> Source:
             raise UsageError(
                 f"--read cannot be combined with an interface; remove the argument {options.interface}"
             )
-        return Capture(options.read)
+        return CaptureFile(options.read)
     require_linux("listening on an interface", "capture with tcpdump or Wireshark, then use --read FILE")
     if options.interface is None:
         raise UsageError(f"specify an interface or --read FILE; {_list_interfaces(interfaces())}")
     every = interfaces()
     for interface in every:
         if interface.name == options.interface:
-            return Live(interface, every)
+            return LiveInterface(interface, every)
     close = get_close_matches(options.interface, [candidate.name for candidate in every], n=1)
     hint = f'did you mean "{close[0]}"? ' if close else ""
     raise UsageError(f'unknown interface "{options.interface}"; {hint}{_list_interfaces(every)}')
@@ -148,13 +148,13 @@ def _protocols(options: argparse.Namespace) -> tuple[Dialect, ...]:
             )
         return (options.protocol,)
     named = {Dialect.of(group) for group in options.groups}
-    return tuple(dialect for dialect in EVERY_PROTOCOL if dialect in named) or EVERY_PROTOCOL
+    return tuple(dialect for dialect in ALL_PROTOCOLS if dialect in named) or ALL_PROTOCOLS
 
 
 class Printer:
     """Writes events and the summary to stdout."""
 
-    def __init__(self, output: Output) -> None:
+    def __init__(self, output: OutputOptions) -> None:
         self._output = output
         self._events = 0
 
@@ -162,17 +162,17 @@ class Printer:
         """Write an event unless the output options filter it out."""
         if self._output.wants_json:
             if self._output.verbose and self._count_event():
-                _write(json.dumps(data.of_event(event)))
+                _write(json.dumps(data.event_to_data(event)))
         elif (self._output.verbose or not formatting.is_routine(event)) and self._count_event():
             _write(formatting.event_line(event))
 
     def finish(self, summary: Summary, where: str) -> None:
         """Write the summary and the causes that match it."""
-        causes = diagnose(facts_of(summary, where))[:MOST_CAUSES]
+        causes = diagnose(facts_from_summary(summary, where))[:MAX_CAUSES]
         if self._output.wants_json:
             document = {
                 "where": where,
-                **data.of_summary(summary),
+                **data.summary_to_data(summary),
                 "causes": [_as_data(cause) for cause in causes],
             }
             _write(json.dumps(document))
@@ -182,10 +182,10 @@ class Printer:
 
     def _count_event(self) -> bool:
         self._events += 1
-        if self._events == MOST_EVENTS + 1:
-            message = f"more than {MOST_EVENTS} events; further events appear only in the summary"
+        if self._events == MAX_EVENTS + 1:
+            message = f"more than {MAX_EVENTS} events; further events appear only in the summary"
             print(message, file=sys.stderr)  # noqa: T201
-        return self._events <= MOST_EVENTS
+        return self._events <= MAX_EVENTS
 
 
 def _as_data(cause: Cause) -> dict[str, object]:
@@ -226,7 +226,7 @@ def parser() -> argparse.ArgumentParser:
     )
     parser.add_argument("interface", metavar="IFACE", nargs="?", help="the interface to listen on")
     parser.add_argument(
-        "--for", dest="for_s", metavar="TIME", type=_duration, default=DEFAULT_S,
+        "--for", dest="for_s", metavar="TIME", type=_duration, default=DEFAULT_DURATION_S,
         help="how long to listen, for example 250ms, 130s, 10m or 1h (default: 130s, maximum: 24h)",
     )  # fmt: skip
     parser.add_argument("--count", metavar="N", type=_count, help="stop after receiving N general queries")
@@ -270,7 +270,7 @@ def _duration(text: str) -> float:
             f'"{text[:40]}" is not a valid duration; use a value such as 250ms, 130s, 10m or 1h'
         )
     found = float(match[1]) * _UNITS[match[2]]
-    if not 0 < found <= LONGEST_S:
+    if not 0 < found <= MAX_DURATION_S:
         raise argparse.ArgumentTypeError(
             f'"{text[:40]}" is out of range; the duration must be greater than 0 and at most 24h'
         )

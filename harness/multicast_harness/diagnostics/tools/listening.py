@@ -20,11 +20,11 @@ from multicast_harness.errors import ExitCode, HarnessError, HostError
 from multicast_harness.net.protocols.listening import formatting
 from multicast_harness.net.protocols.listening.events import Event
 from multicast_harness.net.protocols.listening.listener import Listener
-from multicast_harness.net.protocols.listening.summary import Lacking, Summary
-from multicast_harness.net.sockets.interfaces import Interface, above
+from multicast_harness.net.protocols.listening.summary import OmittedFrames, Summary
+from multicast_harness.net.sockets.interfaces import Interface, upper_interfaces
 from multicast_harness.net.sockets.loop import Alarm, Loop
 from multicast_harness.net.sockets.memberships import memberships
-from multicast_harness.net.sockets.sniffer import Ear
+from multicast_harness.net.sockets.sniffer import Sniffer
 from multicast_harness.net.wire import pcap
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address
@@ -34,7 +34,7 @@ _PROGRESS_EVERY_S = {True: 1.0, False: 10.0}
 _MEMBERSHIP_REFRESH_S = 5.0
 _PCAPNG = b"\x0a\x0d\x0d\x0a"
 
-Tell = Callable[[Event], None]
+EventCallback = Callable[[Event], None]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,7 +60,7 @@ class Source(Protocol):
         """Return the groups that the listening host has joined, or None if they are unknown."""
         ...
 
-    def listen(self, listener: Listener, request: ListenOptions, tell: Tell) -> tuple[bool, Summary]:
+    def listen(self, listener: Listener, request: ListenOptions, tell: EventCallback) -> tuple[bool, Summary]:
         """Feed all frames to the listener. Return whether listening was interrupted, and the summary."""
         ...
 
@@ -74,14 +74,14 @@ class BadCaptureError(HarnessError):
 # --- an interface -----------------------------------------------------------------------------------------
 
 
-class Live:
+class LiveInterface:
     """A live interface in the current network namespace."""
 
     def __init__(self, interface: Interface, every: tuple[Interface, ...]) -> None:
         self.name = interface.name
         self._kind, self._running = interface.kind, interface.running
         self._ports = [port.name for port in every if port.master == interface.index]
-        self._stack = (interface.name, *(upper.name for upper in above(interface, every)))
+        self._stack = (interface.name, *(upper.name for upper in upper_interfaces(interface, every)))
         if not interface.up:
             raise HostError(
                 f"cannot listen on {self.name}: the interface is down", f"ip link set {self.name} up"
@@ -94,7 +94,7 @@ class Live:
         by_name = memberships()
         return tuple(group for name in self._stack for group in by_name.get(name, ()))
 
-    def listen(self, listener: Listener, request: ListenOptions, tell: Tell) -> tuple[bool, Summary]:
+    def listen(self, listener: Listener, request: ListenOptions, tell: EventCallback) -> tuple[bool, Summary]:
         """Listen for the requested time. Raises HostError if the process lacks capture privileges."""
         session = _Session(self._open(), listener, request, tell, self)
         try:
@@ -102,7 +102,7 @@ class Live:
         finally:
             session.close()
         lost = tuple(
-            Lacking(
+            OmittedFrames(
                 count=count,
                 what=f"dropped by the capture socket because {kind} arrived faster than they could be read",
             )
@@ -114,9 +114,9 @@ class Live:
         )
         return interrupted, listener.summary(session.listened_s, lost, (*self._notes(), *session.notes))
 
-    def _open(self) -> Ear:
+    def _open(self) -> Sniffer:
         try:
-            return Ear(self.name, all_groups=self._kind != "bridge")
+            return Sniffer(self.name, all_groups=self._kind != "bridge")
         except PermissionError as error:
             raise HostError(f"capturing on {self.name} is not permitted", _privileges_hint()) from error
         except OSError as error:
@@ -145,7 +145,14 @@ class Live:
 class _Session:
     """One listening session, with its sockets, timers and progress display."""
 
-    def __init__(self, ear: Ear, listener: Listener, request: ListenOptions, tell: Tell, live: Live) -> None:
+    def __init__(
+        self,
+        ear: Sniffer,
+        listener: Listener,
+        request: ListenOptions,
+        tell: EventCallback,
+        live: LiveInterface,
+    ) -> None:
         self.ear = ear
         self.notes: list[str] = []
         self.listened_s = 0.0
@@ -159,7 +166,7 @@ class _Session:
         """Listen until done, and return whether the session was interrupted."""
         for sock in (self.ear.messages, self.ear.data):
             self._loop.watch(sock.fileno(), lambda sock=sock: self._read(sock))  # type: ignore[misc]
-        self._repeat(_MEMBERSHIP_REFRESH_S, lambda: self._listener.set_own(self._live.own()))
+        self._repeat(_MEMBERSHIP_REFRESH_S, lambda: self._listener.add_own_groups(self._live.own()))
         self._repeat(self._line.every_s, self._show)
         self._alarm.set(self._due())
         interrupted = False
@@ -193,13 +200,13 @@ class _Session:
 
     def _read(self, sock: socket.socket) -> None:
         try:
-            for received in self.ear.heard(sock):
+            for received in self.ear.read_frames(sock):
                 at_s = min(max(received.at_s - self._began_s, 0.0), self._now())
-                self._emit(self._listener.hear(received.frame, at_s, here=received.here))
+                self._emit(self._listener.receive(received.frame, at_s, here=received.here))
                 if self._count_reached():
                     break
         except OSError as error:
-            note = f"{self._live.name} failed at {formatting.moment(self._now())}: {error.strerror}"
+            note = f"{self._live.name} failed at {formatting.format_time(self._now())}: {error.strerror}"
             if len(self.notes) < 8:
                 self.notes.append(note)
         self._alarm.set(self._due())
@@ -254,7 +261,7 @@ def _privileges_hint() -> str:
 # --- a capture --------------------------------------------------------------------------------------------
 
 
-class Capture:
+class CaptureFile:
     """A pcap file with Ethernet frames. Times are relative to the first frame."""
 
     def __init__(self, path: Path) -> None:
@@ -266,14 +273,14 @@ class Capture:
         """Return None, because a capture does not record the memberships of the capturing host."""
         return
 
-    def listen(self, listener: Listener, request: ListenOptions, tell: Tell) -> tuple[bool, Summary]:
+    def listen(self, listener: Listener, request: ListenOptions, tell: EventCallback) -> tuple[bool, Summary]:
         """Process the file, even if it is truncated. Raises BadCaptureError if it has another format."""
         notes: list[str] = []
         last_s, interrupted = 0.0, False
         try:
             for at_s, frame in self._frames(notes):
                 last_s = max(last_s, at_s)
-                for event in listener.hear(frame, at_s):
+                for event in listener.receive(frame, at_s):
                     tell(event)
                 if request.count is not None and listener.general_queries >= request.count:
                     break

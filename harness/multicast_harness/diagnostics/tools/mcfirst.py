@@ -5,10 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from multicast_harness.diagnostics.tools.ssmping_arguments import MCFIRST, Arguments, group, host_and_group
-from multicast_harness.diagnostics.tools.ssmping_output import Output, begin
+from multicast_harness.diagnostics.tools.ssmping_arguments import (
+    MCFIRST,
+    Arguments,
+    resolve_group,
+    resolve_host_and_group,
+)
+from multicast_harness.diagnostics.tools.ssmping_output import ToolOutput, run_tool
 from multicast_harness.net.protocols.probes.mcfirst import McFirst, McFirstConfig
-from multicast_harness.net.protocols.probes.program import Answered, Event
+from multicast_harness.net.protocols.probes.program import AnswerReceived, Event
 from multicast_harness.net.wire.membership import Address
 
 _MAX_SENDERS = 256
@@ -16,16 +21,16 @@ _MAX_SENDERS = 256
 
 def main(words: Sequence[str] | None = None) -> int:
     """Run mcfirst and return its exit status. ``words`` defaults to the process's arguments."""
-    return begin(MCFIRST, words, _listen)
+    return run_tool(MCFIRST, words, _listen)
 
 
 def _listen(args: Arguments) -> int:
     assert args.port is not None, "argument parsing guarantees that a port is set"
     source: Address | None = None
     if len(args.names) == 1:
-        joined = group(args.names[0], args.version)
+        joined = resolve_group(args.names[0], args.version)
     else:
-        host, joined = host_and_group(args.names, args.version)
+        host, joined = resolve_host_and_group(args.names, args.version)
         source = host.address
     config = McFirstConfig(
         group=joined,
@@ -38,7 +43,7 @@ def _listen(args: Arguments) -> int:
     output = _ReceiverOutput(args.json)
     joins = "Failed to join multicast group" if source is None else "Failed to join multicast channel"
     status = output.run(McFirst(config), args.via, "bind [multicast]", joins)
-    output.tell(
+    output.print_json(
         {
             "tool": "mcfirst",
             "status": status,
@@ -51,7 +56,7 @@ def _listen(args: Arguments) -> int:
     return status
 
 
-class _ReceiverOutput(Output):
+class _ReceiverOutput(ToolOutput):
     """Counts received datagrams by sender, and records the first and last arrival times."""
 
     def __init__(self, as_json: bool) -> None:
@@ -68,7 +73,7 @@ class _ReceiverOutput(Output):
         super().__call__(effect, at_s)
         if self._start_s is None:
             self._start_s = at_s
-        if isinstance(effect, Answered):
+        if isinstance(effect, AnswerReceived):
             self._last_s = at_s - self._start_s
             if self._first_s is None:
                 self._first_s = self._last_s

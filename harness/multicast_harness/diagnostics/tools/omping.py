@@ -17,18 +17,18 @@ import multicast_harness
 from multicast_harness.diagnostics.tools.omping_arguments import (
     Arguments,
     UsageError,
-    arguments,
-    configuration,
+    build_config,
+    parse_arguments,
     parser,
 )
-from multicast_harness.diagnostics.tools.omping_result import Result
+from multicast_harness.diagnostics.tools.omping_result import OmpingResult
 from multicast_harness.diagnostics.tools.runner import run, write
 from multicast_harness.net.protocols.probes.omping import Omping
 from multicast_harness.net.protocols.probes.omping_config import OmpingConfig
 from multicast_harness.net.protocols.probes.omping_server import SERVER_INFO
-from multicast_harness.net.protocols.probes.program import Event, Figures, Say
+from multicast_harness.net.protocols.probes.program import Event, OutputLine, PeerStatistics
 from multicast_harness.net.sockets._platform import require_linux_for_tool
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.sockets.local_addresses import own_addresses
 
 _USAGE, _RECEIVE_FAILED = 1, 2
@@ -39,13 +39,13 @@ _SUMMARY_ONLY = 2
 def main(words: Sequence[str] | None = None) -> int:
     """Run omping and return its exit status. ``words`` defaults to the process's arguments."""
     try:
-        args = arguments(sys.argv[1:] if words is None else words)
+        args = parse_arguments(sys.argv[1:] if words is None else words)
         if args.shows_version:
             name, version = SERVER_INFO.decode().split()
             write(f"{name} version {version} (implemented by mcast {multicast_harness.__version__})")
             return 0
         require_linux_for_tool("omping")
-        config, via = configuration(args, own_addresses(), os.getpid())
+        config, via = build_config(args, own_addresses(), os.getpid())
     except UsageError as error:
         for line in str(error).splitlines():
             write(f"omping: {line}", error=True)
@@ -55,16 +55,16 @@ def main(words: Sequence[str] | None = None) -> int:
     return _run(args, config, via)
 
 
-def _run(args: Arguments, config: OmpingConfig, via: Via) -> int:
+def _run(args: Arguments, config: OmpingConfig, via: InterfaceSelector) -> int:
     gc.enable()  # `mcast` disables it for short commands
-    result = Result(config)
+    result = OmpingResult(config)
     opened = False
 
     def take(effect: Event, at_s: float) -> None:
-        result.take(effect, at_s)
-        if isinstance(effect, Say):
+        result.record_event(effect, at_s)
+        if isinstance(effect, OutputLine):
             write(effect.text, error=effect.error or args.json)
-        elif isinstance(effect, Figures) and result.is_whole and args.quiet < _SUMMARY_ONLY:
+        elif isinstance(effect, PeerStatistics) and result.is_complete and args.quiet < _SUMMARY_ONLY:
             for line in ("", *result.conclusion()):
                 write(line, error=args.json)
 

@@ -25,7 +25,7 @@ from multicast_harness.net.protocols.probes.omping_config import (
     Peer,
     TransportMethod,
 )
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.sockets.local_addresses import OwnAddress
 from multicast_harness.net.wire.membership import Address
 
@@ -98,7 +98,7 @@ class _Parser(argparse.ArgumentParser):
 
 
 def parser() -> argparse.ArgumentParser:
-    """Return the parser for the option syntax. ``arguments`` validates the values."""
+    """Return the parser for the option syntax. ``parse_arguments`` validates the values."""
     made = _Parser(
         prog="omping",
         description=_HELP,
@@ -217,7 +217,7 @@ def parser() -> argparse.ArgumentParser:
     return made
 
 
-def arguments(words: Sequence[str]) -> Arguments:
+def parse_arguments(words: Sequence[str]) -> Arguments:
     """Parse a command line. Raises UsageError with all errors. Exits for ``--help``, as argparse does."""
     found = parser().parse_intermixed_args(_join_negative_wait(words))
     errors = list[str]()
@@ -341,7 +341,9 @@ class _OptionParser:
 # --- address resolution -------------------------------------------------------------------------------------
 
 
-def configuration(asked: Arguments, own: Sequence[OwnAddress], pid: int) -> tuple[OmpingConfig, Via]:
+def build_config(
+    asked: Arguments, own: Sequence[OwnAddress], pid: int
+) -> tuple[OmpingConfig, InterfaceSelector]:
     """Resolve the names, identify the local address, and return the configuration and the interface.
 
     Raises UsageError if a name is unknown, the addresses are incompatible, or no address is local.
@@ -383,7 +385,7 @@ def configuration(asked: Arguments, own: Sequence[OwnAddress], pid: int) -> tupl
         buffer=asked.buffer,
         pid=pid,
     )
-    return config, Via(index=local.index, address=local.address)
+    return config, InterfaceSelector(index=local.index, address=local.address)
 
 
 def _resolve(name: str, version: int) -> tuple[Address, ...]:

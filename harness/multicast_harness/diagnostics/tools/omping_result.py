@@ -9,44 +9,50 @@ from typing import Any
 
 from multicast_harness.diagnostics.diagnosis import conclusion
 from multicast_harness.diagnostics.diagnosis.facts import PeerSilent, ProbeFigures
-from multicast_harness.diagnostics.diagnosis.tally import Tally
+from multicast_harness.diagnostics.diagnosis.tally import SequenceTracker
 from multicast_harness.diagnostics.tools.json_statistics import as_json
 from multicast_harness.net.protocols.probes.omping_config import OmpingConfig, Peer, TransportMethod
-from multicast_harness.net.protocols.probes.program import Answered, Asked, Cast, Event, Figures
+from multicast_harness.net.protocols.probes.program import (
+    AnswerReceived,
+    Cast,
+    Event,
+    PeerStatistics,
+    RequestSent,
+)
 from multicast_harness.net.wire.membership import Address
 
 _IN_FLIGHT_S = 0.5
 """The reply to a query sent within this time before the end may still be in flight."""
 
 
-class Result:
+class OmpingResult:
     """Collects the events of an omping program. Timestamps are on the driver's clock."""
 
     def __init__(self, config: OmpingConfig) -> None:
         self._config = config
-        self._figures = dict[tuple[Address, Cast], Figures]()
-        self._tallies = dict[tuple[Address, Cast], Tally]()
+        self._figures = dict[tuple[Address, Cast], PeerStatistics]()
+        self._tallies = dict[tuple[Address, Cast], SequenceTracker]()
         self._last_query = dict[Address, tuple[int, float]]()
         self._began_s: float | None = None
         self._ended_s = 0.0
 
-    def take(self, effect: Event, at_s: float) -> None:
+    def record_event(self, effect: Event, at_s: float) -> None:
         """Record an event from the program."""
         if self._began_s is None:
             self._began_s = at_s
-        if isinstance(effect, Asked):
+        if isinstance(effect, RequestSent):
             self._last_query[effect.peer] = (effect.sequence, at_s)
-        elif isinstance(effect, Answered):
+        elif isinstance(effect, AnswerReceived):
             tally = self._tallies.get((effect.peer, effect.cast))
             if tally is None:
-                tally = self._tallies[effect.peer, effect.cast] = Tally()
-            tally.answered(effect.sequence, duplicate=effect.duplicate, size=effect.size)
-        elif isinstance(effect, Figures):
+                tally = self._tallies[effect.peer, effect.cast] = SequenceTracker()
+            tally.record_reply(effect.sequence, duplicate=effect.duplicate, size=effect.size)
+        elif isinstance(effect, PeerStatistics):
             self._figures[effect.peer, effect.cast] = effect
             self._ended_s = at_s
 
     @property
-    def is_whole(self) -> bool:
+    def is_complete(self) -> bool:
         """Whether the statistics of all peers have arrived. They are emitted together at the end."""
         return len(self._figures) == 2 * len(self._config.peers)
 
@@ -65,9 +71,9 @@ class Result:
                 silent.append(PeerSilent(peer=peer.name, tool="omping"))
         return conclusion(answered, silent)
 
-    def _fact(self, peer: Peer, figures: Figures) -> ProbeFigures:
+    def _fact(self, peer: Peer, figures: PeerStatistics) -> ProbeFigures:
         config = self._config
-        tally = self._tallies.get((figures.peer, figures.cast), Tally())
+        tally = self._tallies.get((figures.peer, figures.cast), SequenceTracker())
         sequence, asked_s = self._last_query.get(peer.address, (0, 0.0))
         is_in_flight = sequence > (tally.last or 0) and self._ended_s - asked_s < _IN_FLIGHT_S
         return ProbeFigures(
@@ -82,7 +88,7 @@ class Result:
             last=tally.last,
             gaps=tally.gaps,
             interval_s=config.period_s or None,
-            group=str(config.answers_to),
+            group=str(config.answer_destination),
             size=tally.size,
             source_specific=config.mode is TransportMethod.SSM,
             mean_s=figures.mean_s,
@@ -98,7 +104,7 @@ class Result:
             "tool": "omping",
             "status": status,
             "local": str(config.local),
-            "group": str(config.answers_to),
+            "group": str(config.answer_destination),
             "port": config.port,
             "mode": config.mode.value,
             "role": config.role.value,

@@ -18,14 +18,16 @@ from contextlib import contextmanager
 
 from multicast_harness.net.protocols.probes.program import Program
 from multicast_harness.net.sockets.driver import Driver, Listener
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.sockets.loop import Loop
 
 _INTERRUPTS_THAT_KILL = 3
 _INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
 
 
-def run(program: Program, via: Via, listener: Listener, *, opened: Callable[[], None] = lambda: None) -> int:
+def run(
+    program: Program, via: InterfaceSelector, listener: Listener, *, opened: Callable[[], None] = lambda: None
+) -> int:
     """Run a program and return its exit status. ``opened`` is called once its sockets are open.
 
     Raises OSError. Before ``opened`` is called, the error comes from opening the sockets. Afterwards it comes
@@ -35,7 +37,7 @@ def run(program: Program, via: Via, listener: Listener, *, opened: Callable[[], 
     driver = Driver(program, loop, listener, via=via)
     try:
         opened()
-        until_ended([driver], loop)
+        run_until_finished([driver], loop)
     finally:
         driver.close()
         loop.close()
@@ -43,7 +45,7 @@ def run(program: Program, via: Via, listener: Listener, *, opened: Callable[[], 
     return driver.ended
 
 
-def until_ended(drivers: Sequence[Driver], loop: Loop) -> None:
+def run_until_finished(drivers: Sequence[Driver], loop: Loop) -> None:
     """Start programs whose sockets are open, and run the event loop until all of them have ended."""
     gc.enable()  # `mcast` disables it for short commands
     with _signals(loop, drivers):

@@ -14,14 +14,14 @@ from multicast_harness.diagnostics.tools.ssmping_arguments import (
     SSMPING,
     Arguments,
     HostAddress,
-    host_and_group,
-    own_address,
-    unicast,
+    resolve_host,
+    resolve_host_and_group,
+    source_address,
 )
-from multicast_harness.diagnostics.tools.ssmping_output import Output, begin, failed
+from multicast_harness.diagnostics.tools.ssmping_output import ToolOutput, report_os_error, run_tool
 from multicast_harness.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
 from multicast_harness.net.protocols.probes.ssmping_config import DEFAULT_PORT
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.wire.membership import Address
 
 _PID_BITS = 0xFFFFFFFF
@@ -29,28 +29,28 @@ _PID_BITS = 0xFFFFFFFF
 
 def main(words: Sequence[str] | None = None) -> int:
     """Run ssmping and return its exit status. ``words`` defaults to the process's arguments."""
-    return begin(SSMPING, words, _ssmping)
+    return run_tool(SSMPING, words, _ssmping)
 
 
 def main_asmping(words: Sequence[str] | None = None) -> int:
     """Run asmping and return its exit status. ``words`` defaults to the process's arguments."""
-    return begin(ASMPING, words, _asmping)
+    return run_tool(ASMPING, words, _asmping)
 
 
 def _ssmping(args: Arguments) -> int:
-    host = unicast(args.names[0], args.version)
+    host = resolve_host(args.names[0], args.version)
     return _ping(args, host, None)
 
 
 def _asmping(args: Arguments) -> int:
-    return _ping(args, *host_and_group(args.names, args.version))
+    return _ping(args, *resolve_host_and_group(args.names, args.version))
 
 
 def _ping(args: Arguments, host: HostAddress, group: Address | None) -> int:
     try:
-        local = own_address(host, DEFAULT_PORT)
+        local = source_address(host, DEFAULT_PORT)
     except OSError as error:
-        return failed("connect", error)
+        return report_os_error("connect", error)
     config = SsmpingConfig(
         server=host.address,
         local=local,
@@ -62,9 +62,11 @@ def _ping(args: Arguments, host: HostAddress, group: Address | None) -> int:
     )
     client = SsmpingClient(config)
     joins = "Failed to join multicast channel" if group is None else "Failed to join multicast group"
-    output = Output(args.json)
-    status = output.run(client, args.via if args.via.index else Via(index=host.index), "bind", joins)
-    output.tell(
+    output = ToolOutput(args.json)
+    status = output.run(
+        client, args.via if args.via.index else InterfaceSelector(index=host.index), "bind", joins
+    )
+    output.print_json(
         {
             "tool": config.name,
             "status": status,

@@ -15,11 +15,11 @@ from ipaddress import ip_address
 from typing import NoReturn
 
 import multicast_harness
-from multicast_harness.net.sockets.groups import Via, sockaddr
+from multicast_harness.net.sockets.groups import InterfaceSelector, sockaddr
 from multicast_harness.net.wire.membership import Address
-from multicast_harness.net.wire.ssmping import MOST_SIZE, SERVER_VERSION
+from multicast_harness.net.wire.ssmping import MAX_SIZE, SERVER_VERSION
 
-STATUS_OF_MISTAKES = 1
+EXIT_ERROR = 1
 _FAMILIES = {None: socket.AF_UNSPEC, 4: socket.AF_INET, 6: socket.AF_INET6}
 _MAX_PORT = 65535
 
@@ -46,7 +46,7 @@ class Arguments:
 
     names: tuple[str, ...]
     version: int | None
-    via: Via
+    via: InterfaceSelector
     count: int | None
     size: int | None
     time_s: float | None
@@ -57,7 +57,7 @@ class Arguments:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Form:
+class CommandSyntax:
     """The syntax of a tool's command line: its getopt option letters, positional arguments and help."""
 
     tool: str
@@ -79,7 +79,7 @@ _PING_CODES = (
     "  1  no multicast reply was received, the arguments are invalid, or a socket could not be opened"
 )
 
-SSMPINGD = Form(
+SSMPINGD = CommandSyntax(
     tool="ssmpingd",
     options="",
     usages=(_JSON,),
@@ -92,7 +92,7 @@ SSMPINGD = Form(
     "  asmping 224.0.2.1 ip_of_A                 then run on host B\n\n"
     "exit codes:\n  0  interrupted\n  1  usage error, or the port is already in use",
 )
-SSMPING = Form(
+SSMPING = CommandSyntax(
     tool="ssmping",
     options="46vIcs",
     usages=(f"{_PING_OPTIONS} {_JSON} destination",),
@@ -105,7 +105,7 @@ SSMPING = Form(
     "  ssmping -I eth1 -s 1000 10.0.0.1          join on eth1 and request 1000-byte replies\n\n"
     f"{_PING_CODES}",
 )
-ASMPING = Form(
+ASMPING = CommandSyntax(
     tool="asmping",
     options="46vIcs",
     usages=(f"{_PING_OPTIONS} {_JSON} group destination", f"{_PING_OPTIONS} {_JSON} destination group"),
@@ -119,7 +119,7 @@ ASMPING = Form(
     "  asmping -6 -I eth0 ff15::1 node1\n\n"
     f"{_PING_CODES}",
 )
-MCFIRST = Form(
+MCFIRST = CommandSyntax(
     tool="mcfirst",
     options="46vrIct",
     usages=(f"{_FIRST_OPTIONS} {_JSON} [source] group port", f"{_FIRST_OPTIONS} {_JSON} group [source] port"),
@@ -137,7 +137,7 @@ MCFIRST = Form(
 
 
 class _Parser(argparse.ArgumentParser):
-    def __init__(self, form: Form) -> None:
+    def __init__(self, form: CommandSyntax) -> None:
         super().__init__(
             prog=form.tool,
             usage="\n       ".join(f"{form.tool} {usage}" for usage in form.usages),
@@ -166,7 +166,7 @@ _OPTIONS = {
 }
 
 
-def _parser(form: Form) -> argparse.ArgumentParser:
+def _parser(form: CommandSyntax) -> argparse.ArgumentParser:
     made = _Parser(form)
     made.add_argument("names", nargs="*", help=argparse.SUPPRESS)
     for letter, settings in _OPTIONS.items():
@@ -180,14 +180,14 @@ def _parser(form: Form) -> argparse.ArgumentParser:
     return made
 
 
-def usage(form: Form) -> str:
+def usage(form: CommandSyntax) -> str:
     """Return the usage text in the format of ssmping."""
     version = SERVER_VERSION.decode().partition(" [")[0]
     head = f"{form.tool} version {version} (implemented by mcast {multicast_harness.__version__})"
     return "\n".join((head, "", "Usage:", "\nor\n".join(f"{form.tool} {usage}" for usage in form.usages)))
 
 
-def arguments(form: Form, words: Sequence[str]) -> Arguments:
+def parse_arguments(form: CommandSyntax, words: Sequence[str]) -> Arguments:
     """Parse a command line. Raises CommandError with all errors. Exits for ``--help``, as argparse does."""
     parser = _parser(form)
     try:
@@ -202,7 +202,7 @@ def arguments(form: Form, words: Sequence[str]) -> Arguments:
         errors.append(f"expected {wanted} {'argument' if wanted == '1' else 'arguments'}, got {len(names)}")
     given = vars(found)
     count = _positive(given.get("c"), "Count must be positive", errors)
-    size = _positive(given.get("s"), "Invalid size", errors, most=MOST_SIZE)
+    size = _positive(given.get("s"), "Invalid size", errors, most=MAX_SIZE)
     time_s = _positive(given.get("t"), "Invalid time to run", errors)
     port = None
     if form is MCFIRST and len(names) in form.names:
@@ -213,7 +213,7 @@ def arguments(form: Form, words: Sequence[str]) -> Arguments:
     return Arguments(
         names=tuple(names),
         version=6 if given.get("6") else 4 if given.get("4") else None,
-        via=Via(index=index),
+        via=InterfaceSelector(index=index),
         count=count,
         size=size,
         time_s=None if time_s is None else float(time_s),
@@ -264,7 +264,7 @@ def _index(name: str | None, errors: list[str]) -> int:
 # --- addresses --------------------------------------------------------------------------------------------
 
 
-def unicast(name: str, version: int | None) -> HostAddress:
+def resolve_host(name: str, version: int | None) -> HostAddress:
     """Resolve a host. Raises CommandError if the lookup fails or the address is multicast."""
     host = next(_lookup(name, version))
     if host.address.is_multicast:
@@ -272,7 +272,7 @@ def unicast(name: str, version: int | None) -> HostAddress:
     return host
 
 
-def group(name: str, version: int | None) -> Address:
+def resolve_group(name: str, version: int | None) -> Address:
     """Resolve a group. Raises CommandError if the lookup fails or the address is unicast."""
     found = next(_lookup(name, version))
     if not found.address.is_multicast:
@@ -280,7 +280,7 @@ def group(name: str, version: int | None) -> Address:
     return found.address
 
 
-def host_and_group(names: Sequence[str], version: int | None) -> tuple[HostAddress, Address]:
+def resolve_host_and_group(names: Sequence[str], version: int | None) -> tuple[HostAddress, Address]:
     """Resolve a host and a group of the same IP version, given in either order. Raises CommandError."""
     first, second = names
     problem: CommandError | None = None
@@ -315,7 +315,7 @@ def _lookup(name: str, version: int | None) -> Iterator[HostAddress]:
         )
 
 
-def own_address(host: HostAddress, port: int) -> Address:
+def source_address(host: HostAddress, port: int) -> Address:
     """Return the source address that this host uses to reach ``host``.
 
     Raises OSError if there is no route.

@@ -16,26 +16,26 @@ from typing import Any
 
 from multicast_harness.diagnostics.tools.runner import run, write
 from multicast_harness.diagnostics.tools.ssmping_arguments import (
-    STATUS_OF_MISTAKES,
+    EXIT_ERROR,
     Arguments,
     CommandError,
-    Form,
-    arguments,
+    CommandSyntax,
+    parse_arguments,
 )
-from multicast_harness.net.protocols.probes.kernel_errors import refusal
-from multicast_harness.net.protocols.probes.program import Event, Figures, Program, Say
+from multicast_harness.net.protocols.probes.kernel_errors import socket_error_lines
+from multicast_harness.net.protocols.probes.program import Event, OutputLine, PeerStatistics, Program
 from multicast_harness.net.sockets._platform import require_linux_for_tool
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 
 
-def begin(form: Form, words: Sequence[str] | None, do: Callable[[Arguments], int]) -> int:
+def run_tool(form: CommandSyntax, words: Sequence[str] | None, do: Callable[[Arguments], int]) -> int:
     """Parse the command line, call ``do`` with it and return the exit status.
 
     ``words`` defaults to the process's arguments.
     """
     gc.enable()  # `mcast` disables it for short commands
     try:
-        args = arguments(form, sys.argv[1:] if words is None else words)
+        args = parse_arguments(form, sys.argv[1:] if words is None else words)
         require_linux_for_tool(form.tool)
         return do(args)
     except CommandError as error:
@@ -43,38 +43,38 @@ def begin(form: Form, words: Sequence[str] | None, do: Callable[[Arguments], int
             write(f"{form.tool}: {line}" if error.usage else line, error=True)
         if error.usage:
             write(error.usage, error=True)
-        return STATUS_OF_MISTAKES
+        return EXIT_ERROR
     except BrokenPipeError:  # the reader closed the pipe
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-        return STATUS_OF_MISTAKES
+        return EXIT_ERROR
 
 
-def failed(doing: str, error: OSError) -> int:
+def report_os_error(doing: str, error: OSError) -> int:
     """Report a failed system call and return the corresponding exit status."""
-    for line in refusal(doing, error.errno or errno.EIO):
+    for line in socket_error_lines(doing, error.errno or errno.EIO):
         write(line.text, error=True)
-    return STATUS_OF_MISTAKES
+    return EXIT_ERROR
 
 
-class Output:
+class ToolOutput:
     """A listener that prints the lines of programs and collects their statistics.
 
-    With ``as_json``, the lines go to standard error and ``tell`` writes to standard output.
+    With ``as_json``, the lines go to standard error and ``print_json`` writes to standard output.
     """
 
     def __init__(self, as_json: bool) -> None:
         self._as_json = as_json
-        self.figures: list[Figures] = []
+        self.figures: list[PeerStatistics] = []
 
     def __call__(self, effect: Event, at_s: float, /) -> None:
         """Handle an event from a program."""
         del at_s
-        if isinstance(effect, Say):
+        if isinstance(effect, OutputLine):
             write(effect.text, error=effect.error or self._as_json)
-        elif isinstance(effect, Figures):
+        elif isinstance(effect, PeerStatistics):
             self.figures.append(effect)
 
-    def run(self, program: Program, via: Via, opens: str, joins: str) -> int:
+    def run(self, program: Program, via: InterfaceSelector, opens: str, joins: str) -> int:
         """Run a program on this host. ``opens`` and ``joins`` are the error messages for those operations."""
         doing = opens
 
@@ -87,9 +87,9 @@ class Output:
         except BrokenPipeError:
             raise
         except OSError as error:
-            return failed(doing, error)
+            return report_os_error(doing, error)
 
-    def tell(self, found: Mapping[str, Any]) -> None:
+    def print_json(self, found: Mapping[str, Any]) -> None:
         """Print the result as JSON, if JSON output was requested."""
         if self._as_json:
             write(json.dumps(found))

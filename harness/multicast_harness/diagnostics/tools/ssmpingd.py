@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness.diagnostics.tools.runner import until_ended
+from multicast_harness.diagnostics.tools.runner import run_until_finished
 from multicast_harness.diagnostics.tools.ssmping_arguments import SSMPINGD, Arguments
-from multicast_harness.diagnostics.tools.ssmping_output import Output, begin, failed
+from multicast_harness.diagnostics.tools.ssmping_output import ToolOutput, report_os_error, run_tool
 from multicast_harness.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
 from multicast_harness.net.sockets.driver import Driver
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.sockets.loop import Loop
 
 _VERSIONS = (4, 6)
@@ -17,30 +17,30 @@ _VERSIONS = (4, 6)
 
 def main(words: Sequence[str] | None = None) -> int:
     """Run ssmpingd and return its exit status. ``words`` defaults to the process's arguments."""
-    return begin(SSMPINGD, words, _serve)
+    return run_tool(SSMPINGD, words, _serve)
 
 
 def _serve(args: Arguments) -> int:
-    output, loop = Output(args.json), Loop()
+    output, loop = ToolOutput(args.json), Loop()
     servers = {version: SsmpingServer(SsmpingServerConfig(version=version)) for version in _VERSIONS}
     drivers = list[Driver]()
     refused: OSError | None = None
     try:
         for server in servers.values():
             try:
-                drivers.append(Driver(server, loop, output, via=Via()))
+                drivers.append(Driver(server, loop, output, via=InterfaceSelector()))
             except OSError as error:
                 refused = error
-                failed("bind", error)
+                report_os_error("bind", error)
         if not drivers:
             assert refused is not None, "an error is recorded for every socket that could not be opened"
-            return failed("both v4 and v6 binds failed", refused)
-        until_ended(drivers, loop)
+            return report_os_error("both v4 and v6 binds failed", refused)
+        run_until_finished(drivers, loop)
     finally:
         for driver in drivers:
             driver.close()
         loop.close()
-    output.tell(
+    output.print_json(
         {"tool": "ssmpingd", "status": 0}
         | {
             f"ipv{version}": {

@@ -63,7 +63,7 @@ def prepare() -> None:
         setattr(sys, f"__{name}__", stream)  # Python restores these at exit
 
 
-def forgetful(number: int) -> TextIO:
+def best_effort_stream(number: int) -> TextIO:
     """Return a line-buffered stream that ignores write errors and leaves its descriptor open."""
     return _wrapped(os.fdopen(number, "w", encoding="utf-8", buffering=1, closefd=False), _Stream)
 

@@ -17,10 +17,10 @@ from typing import Any
 from multicast_harness import caches
 from multicast_harness._files import write_atomically
 from multicast_harness.engine.batch.identity import identity
-from multicast_harness.engine.batch.questions import Answer
+from multicast_harness.engine.batch.questions import BatchResult
 
-MOST_BYTES = 200_000_000
-PATIENCE_S = 1.0
+MAX_BYTES = 200_000_000
+CACHE_AFTER_S = 1.0
 """Results that arrive within this time are not cached, because most commands have finished by then."""
 _DIGEST_SIZE = hashlib.sha256().digest_size
 _MIN_FILE_BYTES = 4096
@@ -41,7 +41,7 @@ class Cache:
         self._began_s = time.monotonic()
         self._room = 0
 
-    def find(self, question: str) -> Answer[Any] | None:
+    def find(self, question: str) -> BatchResult[Any] | None:
         """Return the result cached by this version of the harness, or None if there is none."""
         try:
             kept = (self.folder / question).read_bytes()
@@ -53,11 +53,11 @@ class Cache:
         import pickle  # noqa: PLC0415  most commands finish without using the cache
 
         # The file belongs to the user and is as trusted as Python's own bytecode cache.
-        return Answer(question=question, wanted=pickle.loads(answer), is_earlier=True)  # noqa: S301
+        return BatchResult(question=question, wanted=pickle.loads(answer), is_earlier=True)  # noqa: S301
 
-    def keep(self, answer: Answer[Any]) -> None:
+    def store(self, answer: BatchResult[Any]) -> None:
         """Store a result for later runs."""
-        if self.trouble or time.monotonic() - self._began_s < PATIENCE_S:
+        if self.trouble or time.monotonic() - self._began_s < CACHE_AFTER_S:
             return
         import pickle  # noqa: PLC0415  as above
 
@@ -86,8 +86,8 @@ def _evict(folder: Path) -> int:
             files.append((found.st_mtime, max(found.st_size, _MIN_FILE_BYTES), entry.path))
     taken = sum(size for _, size, _ in files)
     for _, size, path in sorted(files):
-        if taken <= MOST_BYTES // 2:
+        if taken <= MAX_BYTES // 2:
             break
         Path(path).unlink(missing_ok=True)
         taken -= size
-    return MOST_BYTES - taken
+    return MAX_BYTES - taken

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any
 
 from multicast_harness.engine.batch import processes
 from multicast_harness.engine.batch.cache import Cache
-from multicast_harness.engine.batch.questions import Answer, Ask, Wanted, answer, question
+from multicast_harness.engine.batch.questions import BatchResult, Extractor, Wanted, answer, request_digest
 from multicast_harness.engine.runner.backends import MODEL, create
-from multicast_harness.engine.runner.limit_locations import refuse
+from multicast_harness.engine.runner.limit_locations import check_supported
 from multicast_harness.errors import HarnessError, HostError
 from multicast_harness.plan.serialize.text import digest
 from multicast_harness.plan.types.model import Plan
@@ -19,12 +19,12 @@ from multicast_harness.plan.types.model import Plan
 if TYPE_CHECKING:
     from multicast_harness.engine.batch.dask_cluster import Cluster
 
-PlanOf = Callable[[int], Plan]
+PlanFactory = Callable[[int], Plan]
 """Builds the plan for an index. If it raises a ``HarnessError``, that error becomes the result."""
 
 
 @dataclass(slots=True, kw_only=True)
-class Campaign:
+class Batch:
     """Runs predictions on a cluster, or locally in at most ``jobs`` processes (None means one per core).
 
     ``is_broken`` is true if some results are missing because of an interrupt or a cluster failure.
@@ -35,16 +35,18 @@ class Campaign:
     cache: Cache | None = None
     is_broken: bool = field(default=False, init=False)
 
-    def answers(self, ask: Ask[Wanted], plan_of: PlanOf, size: int) -> Generator[Wanted | HarnessError]:
+    def answers(
+        self, ask: Extractor[Wanted], plan_of: PlanFactory, size: int
+    ) -> Generator[Wanted | HarnessError]:
         """Yield the result or the error for each of the plans 0 to ``size - 1``, in order.
 
         Raises HostError if the cluster fails.
         """
         with closing(self._arriving(ask, plan_of, size)) as arriving:
-            for found in processes.in_turn(self._noted(arriving)):
-                yield found.wanted if isinstance(found, Answer) else found
+            for found in processes.in_index_order(self._noted(arriving)):
+                yield found.wanted if isinstance(found, BatchResult) else found
 
-    def answer(self, ask: Ask[Wanted], plan: Plan) -> Wanted:
+    def answer(self, ask: Extractor[Wanted], plan: Plan) -> Wanted:
         """Return the result for one plan. Raises the prediction's error if it fails."""
         (found,) = self.answers(ask, lambda _: plan, 1)
         if isinstance(found, HarnessError):
@@ -55,31 +57,33 @@ class Campaign:
         """Cache results as they arrive, and set ``is_broken`` if the batch is aborted."""
         try:
             for number, found in arriving:
-                if self.cache is not None and isinstance(found, Answer) and not found.is_earlier:
-                    self.cache.keep(found)
+                if self.cache is not None and isinstance(found, BatchResult) and not found.is_earlier:
+                    self.cache.store(found)
                 yield number, found
         except (KeyboardInterrupt, HostError):
             self.is_broken = True
             raise
 
-    def _arriving(self, ask: Ask[Any], plan_of: PlanOf, size: int) -> Generator[tuple[int, Any]]:
+    def _arriving(self, ask: Extractor[Any], plan_of: PlanFactory, size: int) -> Generator[tuple[int, Any]]:
         """Yield each result with its index, in completion order."""
         if self.cluster is not None:
             return self.cluster.answers(ask, ((n, self._known(ask, plan_of, n)) for n in range(size)))
 
-        def here(number: int) -> Answer[Any] | HarnessError:
+        def here(number: int) -> BatchResult[Any] | HarnessError:
             known = self._known(ask, plan_of, number)
             return answer(known, ask) if isinstance(known, Plan) else known
 
         return processes.answers(here, size, jobs=self.jobs)
 
-    def _known(self, ask: Ask[Any], plan_of: PlanOf, number: int) -> Plan | Answer[Any] | HarnessError:
+    def _known(
+        self, ask: Extractor[Any], plan_of: PlanFactory, number: int
+    ) -> Plan | BatchResult[Any] | HarnessError:
         """Return the cached result or the error if no prediction is needed, or else the plan."""
         try:
             plan = plan_of(number)
-            refuse(plan, create(MODEL))  # a worker lacks the file needed to locate the error
+            check_supported(plan, create(MODEL))  # a worker lacks the file needed to locate the error
         except HarnessError as error:
             return error
         if self.cache is None or self.cache.is_empty:
             return plan
-        return self.cache.find(question(digest(plan), ask)) or plan
+        return self.cache.find(request_digest(digest(plan), ask)) or plan

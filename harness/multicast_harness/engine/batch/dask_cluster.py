@@ -23,7 +23,7 @@ from queue import Empty, SimpleQueue
 from typing import TYPE_CHECKING, Any, Self, TypeVar
 
 from multicast_harness.engine.batch.identity import identity
-from multicast_harness.engine.batch.questions import Answer, Ask, answer
+from multicast_harness.engine.batch.questions import BatchResult, Extractor, answer
 from multicast_harness.errors import HarnessError, HostError
 from multicast_harness.plan.types.model import Plan
 
@@ -44,7 +44,7 @@ _VERSION_HINT = (
     "install the same build of multicast-harness on the workers as on this host, then restart the workers"
 )
 
-Known = Plan | Answer[Any] | HarnessError
+Known = Plan | BatchResult[Any] | HarnessError
 Result = TypeVar("Result")
 
 
@@ -65,8 +65,8 @@ class Cluster:
         self._client.close()
 
     def answers(
-        self, ask: Ask[Any], known: Iterable[tuple[int, Known]]
-    ) -> Generator[tuple[int, Answer[Any] | HarnessError]]:
+        self, ask: Extractor[Any], known: Iterable[tuple[int, Known]]
+    ) -> Generator[tuple[int, BatchResult[Any] | HarnessError]]:
         """Yield each result with its index, in completion order. Known results are passed through.
 
         Raises HostError if the cluster fails.
@@ -74,7 +74,7 @@ class Cluster:
         pending: dict[Future[Any], int] = {}
         done: SimpleQueue[Future[Any]] = SimpleQueue()
 
-        def arrived() -> tuple[int, Answer[Any] | HarnessError]:
+        def arrived() -> tuple[int, BatchResult[Any] | HarnessError]:
             future = self._wait_for_workers(done.get)
             return pending.pop(future), self._result(future)
 
@@ -93,7 +93,7 @@ class Cluster:
         finally:
             self._client.cancel(list(pending))
 
-    def _ask(self, plan: Plan, ask: Ask[Any]) -> Future[Any]:
+    def _ask(self, plan: Plan, ask: Extractor[Any]) -> Future[Any]:
         call = pickle.dumps(_Call(_answer, identity(), _portable_pickle((plan, ask))))
         with warnings.catch_warnings():
             warnings.simplefilter("ignore", UserWarning)  # Dask warns about the size of large plans
@@ -122,11 +122,11 @@ class Cluster:
             self._looked_s = time.monotonic()
         return self._threads
 
-    def _result(self, future: Future[Any]) -> Answer[Any] | HarnessError:
+    def _result(self, future: Future[Any]) -> BatchResult[Any] | HarnessError:
         from distributed import KilledWorker  # noqa: PLC0415
 
         try:
-            found: Answer[Any] | HarnessError = self._wait_for_workers(future.result)
+            found: BatchResult[Any] | HarnessError = self._wait_for_workers(future.result)
         except (CancelledError, OSError) as error:
             raise self._connection_lost() from error
         except KilledWorker as error:
@@ -169,7 +169,7 @@ def _portable_pickle(value: object) -> bytes:
     return data.getvalue()
 
 
-def _answer(asked_by: str, request: bytes) -> Answer[Any] | HarnessError:
+def _answer(asked_by: str, request: bytes) -> BatchResult[Any] | HarnessError:
     """Run a prediction on a worker, after checking that it has the same harness as the client."""
     if identity() != asked_by:
         from distributed import get_worker  # noqa: PLC0415

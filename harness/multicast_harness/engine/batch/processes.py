@@ -15,7 +15,7 @@ from typing import TypeVar
 
 from multicast_harness.net.sockets._platform import cores, is_linux
 
-PATIENCE_S = 0.5
+PARALLEL_AFTER_S = 0.5
 """How long to compute locally before starting workers for the rest. Starting them takes about 30 ms."""
 
 Answer = TypeVar("Answer")
@@ -34,12 +34,12 @@ def answers(
     for number in range(size):
         yield number, ask(number)
         left = size - number - 1
-        if processes > 1 and left > 1 and time.monotonic() - began_s > PATIENCE_S:
+        if processes > 1 and left > 1 and time.monotonic() - began_s > PARALLEL_AFTER_S:
             yield from _in_parallel(ask, range(number + 1, size), processes)
             return
 
 
-def in_turn(arriving: Iterable[tuple[int, Answer]]) -> Generator[Answer]:
+def in_index_order(arriving: Iterable[tuple[int, Answer]]) -> Generator[Answer]:
     """Yield results in index order, each as soon as all earlier results have arrived."""
     early: dict[int, Answer] = {}
     due = 0

@@ -13,7 +13,7 @@ from multicast_harness.errors import HarnessError
 from multicast_harness.plan.types.model import Plan
 
 Wanted = TypeVar("Wanted")
-Ask = Callable[[Prediction], Wanted]
+Extractor = Callable[[Prediction], Wanted]
 """A function that extracts a result from a prediction that produced verdicts.
 
 It must be a module-level function, so that another process can import it by name. Its result must depend only
@@ -22,7 +22,7 @@ on the prediction and must not contain file paths, because the same scenario may
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Answer(Generic[Wanted]):
+class BatchResult(Generic[Wanted]):
     """A result with the digest of its request. ``is_earlier`` is true if it was cached by an earlier run."""
 
     question: str
@@ -30,7 +30,7 @@ class Answer(Generic[Wanted]):
     is_earlier: bool = False
 
 
-def answer(plan: Plan, ask: Ask[Wanted]) -> Answer[Wanted] | HarnessError:
+def answer(plan: Plan, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessError:
     """Predict a plan and return the extracted result or the error. Raises KeyboardInterrupt."""
     found = predict(plan)
     if found.outcome.interrupted:
@@ -39,9 +39,9 @@ def answer(plan: Plan, ask: Ask[Wanted]) -> Answer[Wanted] | HarnessError:
         return found.outcome.error
     started = found.records[0]
     assert isinstance(started, Started)
-    return Answer(question=question(started.plan_digest, ask), wanted=ask(found))
+    return BatchResult(question=request_digest(started.plan_digest, ask), wanted=ask(found))
 
 
-def question(plan_digest: str, ask: Ask[Wanted]) -> str:
+def request_digest(plan_digest: str, ask: Extractor[Wanted]) -> str:
     """Return a digest that identifies a plan and the function applied to its prediction."""
     return hashlib.sha256(f"{ask.__module__}.{ask.__qualname__} {plan_digest}".encode()).hexdigest()

@@ -27,7 +27,7 @@ def _always() -> bool:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Keep:
+class PersistentLabSettings:
     """Settings for a persistent lab: its name and a socket bound to its address.
 
     If ``scenario`` is at rest, it is not run and the network stays in its state at time 0. ``wanted`` is
@@ -52,12 +52,12 @@ class Options:
     folder: Path
     captures: tuple[tuple[str, str], ...] = ()
     hold: bool = False
-    keep: Keep | None = None
+    keep: PersistentLabSettings | None = None
     report_within_s: float = 0.1
     """Maximum delay between an event in a lab and its records, measured by the lab kernel's clock."""
 
 
-class Refusal(str):
+class UnsupportedSetting(str):
     """A message about a timer value that a backend does not support, with the setting it may come from.
 
     ``device`` is a switch, a VLAN of a switch, or a host. ``setting`` is the key path below the device, such
@@ -71,14 +71,16 @@ class Refusal(str):
     setting: tuple[str, ...]
     value_s: float
 
-    def __new__(cls, text: str, *, device: str, setting: tuple[str, ...], value_s: float) -> Refusal:
+    def __new__(
+        cls, text: str, *, device: str, setting: tuple[str, ...], value_s: float
+    ) -> UnsupportedSetting:
         """Create a message and attach the setting that it refers to."""
         made = super().__new__(cls, text)
         made.device, made.setting, made.value_s = device, setting, value_s
         return made
 
 
-def is_timeless(backend: Backend) -> bool:
+def is_cpu_bound(backend: Backend) -> bool:
     """Return whether a backend's runs are CPU-bound and therefore independent of wall-clock time."""
     return backend.virtual or getattr(backend, "computes", False)
 
@@ -102,8 +104,8 @@ class Backend(Protocol):
     def refusals(self, plan: Plan) -> tuple[str, ...]:
         """Return the reasons why this backend cannot run the plan, such as a timer below its minimum.
 
-        Nothing is built for this check. A reason caused by a setting is returned as a ``Refusal``, so that it
-        can be reported at the location of that setting.
+        Nothing is built for this check. A reason caused by a setting is returned as a ``UnsupportedSetting``,
+        so that it can be reported at the location of that setting.
         """
         ...
 

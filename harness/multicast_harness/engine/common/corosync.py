@@ -11,7 +11,7 @@ from typing import Any
 
 from multicast_harness.analysis.observations.model import ClusterFormed, ClusterLost
 from multicast_harness.engine.common.corosync_log import CorosyncLines, RingLogged, configuration
-from multicast_harness.engine.common.event_records import COMMON, Happened
+from multicast_harness.engine.common.event_records import COMMON, EventContext
 from multicast_harness.engine.common.host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.program import ClusterNode, ClusterNodeConfig, RingFormed, RingLost
@@ -69,16 +69,16 @@ def _given(values: Mapping[str, Any]) -> dict[str, Any]:
     return {key: value for key, value in values.items() if value is not None}
 
 
-def _formed(event: RingFormed, when: Happened) -> ClusterFormed:
+def _formed(event: RingFormed, when: EventContext) -> ClusterFormed:
     members = tuple(when.name(address) for address in event.members)
     return ClusterFormed(at_s=when.at_s, tool=when.tool, host=when.host, ring=event.ring, members=members)
 
 
-def _lost(event: RingLost, when: Happened) -> ClusterLost:
+def _lost(event: RingLost, when: EventContext) -> ClusterLost:
     return ClusterLost(at_s=when.at_s, tool=when.tool, host=when.host, why=event.why.value)
 
 
-def _logged(event: RingLogged, when: Happened) -> ClusterFormed:
+def _logged(event: RingLogged, when: EventContext) -> ClusterFormed:
     return ClusterFormed(
         at_s=when.at_s, tool=when.tool, host=when.host, ring=event.ring, members=event.members
     )

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from multicast_harness.ingest.outputs.probes.probe_lines import OmpingLines, ProbeEvent
+from multicast_harness.ingest.outputs.probes.probe_lines import OmpingParser, ProbeEvent
 from multicast_harness.net.protocols.probes.program import Event
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.workloads.corosync import PlanCorosync
@@ -35,7 +35,7 @@ class CorosyncLines:
 
     def __init__(self, tool: PlanCorosync) -> None:
         self._hosts = tool.hosts
-        self._application = OmpingLines()
+        self._application = OmpingParser()
         self._ring = ""
 
     def feed(self, line: str) -> Iterable[ProbeEvent | Event]:

@@ -22,7 +22,7 @@ def _program(plan: Plan, tool: PlanDiscovery, host: PlanHost, chance: random.Ran
             size=tool.size,
             period_s=tool.interval_s,
             count=tool.count,
-            first=tool.first_question(host.name),
+            first=tool.first_request(host.name),
         )
     )
 

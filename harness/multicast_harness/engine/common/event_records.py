@@ -6,13 +6,13 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from multicast_harness.analysis.observations.model import Record, ToolFigures, ToolSaid
-from multicast_harness.net.protocols.probes.program import Event, Figures, Say
+from multicast_harness.analysis.observations.model import Record, ToolOutputLine, ToolStatistics
+from multicast_harness.net.protocols.probes.program import Event, OutputLine, PeerStatistics
 from multicast_harness.net.wire.membership import Address
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Happened:
+class EventContext:
     """The time, tool and host of an event. ``name`` maps an address to a host name."""
 
     at_s: float
@@ -21,12 +21,12 @@ class Happened:
     name: Callable[[Address], str]
 
 
-def _output_line(event: Say, when: Happened) -> Record:
-    return ToolSaid(at_s=when.at_s, tool=when.tool, host=when.host, text=event.text, error=event.error)
+def _output_line(event: OutputLine, when: EventContext) -> Record:
+    return ToolOutputLine(at_s=when.at_s, tool=when.tool, host=when.host, text=event.text, error=event.error)
 
 
-def _figures(event: Figures, when: Happened) -> Record:
-    return ToolFigures(
+def _figures(event: PeerStatistics, when: EventContext) -> Record:
+    return ToolStatistics(
         at_s=when.at_s,
         tool=when.tool,
         host=when.host,
@@ -43,7 +43,7 @@ def _figures(event: Figures, when: Happened) -> Record:
     )
 
 
-Recorded = Callable[[Any, Happened], Record]
+RecordConverter = Callable[[Any, EventContext], Record]
 """A function that converts an event to a record."""
-COMMON: Mapping[type[Event], Recorded] = {Say: _output_line, Figures: _figures}
+COMMON: Mapping[type[Event], RecordConverter] = {OutputLine: _output_line, PeerStatistics: _figures}
 """Converters for the events that any kind of tool can produce."""

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Protocol
 
-from multicast_harness.engine.common.event_records import COMMON, Recorded
+from multicast_harness.engine.common.event_records import COMMON, RecordConverter
 from multicast_harness.ingest.outputs.probes.probe_lines import ProbeEvent
 from multicast_harness.net.protocols.probes.program import Event, Program
 from multicast_harness.net.wire.membership import Address
@@ -40,7 +40,7 @@ class ProgramRole(Enum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Hosted:
+class ScheduledProgram:
     """A program that runs on a host from ``start_s`` until it exits or is interrupted at ``stop_s``.
 
     omping nodes count as clients although they also answer requests. A listener exits by itself at
@@ -54,7 +54,7 @@ class Hosted:
     stop_s: float
 
 
-def _no_servers(plan: Plan, tool: PlanTool, installed: bool) -> Iterable[Hosted]:
+def _no_servers(plan: Plan, tool: PlanTool, installed: bool) -> Iterable[ScheduledProgram]:
     del plan, tool, installed
     return ()
 
@@ -95,8 +95,8 @@ class ToolKind:
 
     program: Callable[[Plan, Any, PlanHost, random.Random], Program]
     role: ProgramRole = ProgramRole.CLIENT
-    servers: Callable[[Plan, Any, bool], Iterable[Hosted]] = _no_servers
-    records: Mapping[type[Event], Recorded] = field(default_factory=lambda: COMMON)
+    servers: Callable[[Plan, Any, bool], Iterable[ScheduledProgram]] = _no_servers
+    records: Mapping[type[Event], RecordConverter] = field(default_factory=lambda: COMMON)
     installed: InstalledProgram | None = None
 
 

@@ -1,6 +1,6 @@
 """Queueing, delay and duplication of frames in one direction of a link, without I/O or a clock.
 
-``CableQueue.take`` takes a frame and its arrival time and returns its departure times. Randomness comes from
+``LinkQueue.take`` takes a frame and its arrival time and returns its departure times. Randomness comes from
 a seeded generator, so the same input always gives the same result. Ordinary packet loss is applied before
 this queue. The queue itself only drops frames on overflow, or when a bond sends them over a lossy member
 link.
@@ -21,7 +21,7 @@ _IPV4, _IPV6 = b"\x08\x00", b"\x86\xdd"
 _LENGTH = struct.Struct("!H")
 
 
-class CableQueue:
+class LinkQueue:
     """Computes the departure times of frames on an impaired link.
 
     Times are in real seconds. Scenario time runs ``speed`` times faster.
@@ -48,11 +48,11 @@ class CableQueue:
         """
         return self.pass_on(traits_of(frame), len(frame), at_s) if self._stages else (at_s,)
 
-    def pass_on(self, traits: Traits, length: int, at_s: float) -> tuple[float, ...]:
+    def pass_on(self, traits: FrameTraits, length: int, at_s: float) -> tuple[float, ...]:
         """Like ``take``, but for a frame whose traits and length in bytes are already known."""
         copies = [at_s]
         for stage in self._stages:
-            if concerns_traits(stage.impairment, traits):
+            if applies_to_traits(stage.impairment, traits):
                 copies = [out_s for in_s in copies for out_s in stage.take(length, in_s)]
         return tuple(copies)
 
@@ -89,7 +89,7 @@ class _Stage:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Traits:
+class FrameTraits:
     """The frame properties that impairments match on.
 
     ``size`` is the size of the IP packet, or of the Ethernet payload for other frames.
@@ -101,14 +101,14 @@ class Traits:
     """Headers of the first frame, used by bonds to select a member link. If empty, any link matches."""
 
 
-def concerns(impairment: Impairment, frame: bytes) -> bool:
+def applies_to_frame(impairment: Impairment, frame: bytes) -> bool:
     """Return whether an impairment applies to a frame."""
     if impairment.kind is FrameKind.ALL and impairment.larger_than is None and impairment.cable is None:
         return True
-    return concerns_traits(impairment, traits_of(frame))
+    return applies_to_traits(impairment, traits_of(frame))
 
 
-def concerns_traits(impairment: Impairment, traits: Traits) -> bool:
+def applies_to_traits(impairment: Impairment, traits: FrameTraits) -> bool:
     """Return whether an impairment applies to a frame with the given traits."""
     return (
         impairment.kind in traits.kinds
@@ -117,7 +117,7 @@ def concerns_traits(impairment: Impairment, traits: Traits) -> bool:
     )
 
 
-def traits_of(frame: bytes) -> Traits:
+def traits_of(frame: bytes) -> FrameTraits:
     """Extract the traits of an untagged Ethernet frame, as received from a packet socket."""
     kinds = {FrameKind.ALL}
     size, hops = len(frame) - _ETHERNET_HEADER, 0
@@ -136,4 +136,4 @@ def traits_of(frame: bytes) -> Traits:
             kinds.add(FrameKind.MLD)
     if hops == 1:
         kinds.add(FrameKind.LAST_HOP)
-    return Traits(kinds=frozenset(kinds), size=size, headers=frame)
+    return FrameTraits(kinds=frozenset(kinds), size=size, headers=frame)

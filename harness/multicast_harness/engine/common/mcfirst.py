@@ -7,7 +7,7 @@ import random
 from collections.abc import Mapping
 
 from multicast_harness.engine.common.host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
-from multicast_harness.ingest.outputs.probes.probe_lines import McFirstLines
+from multicast_harness.ingest.outputs.probes.probe_lines import McFirstParser
 from multicast_harness.net.protocols.probes.mcfirst import McFirst, McFirstConfig
 from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
@@ -38,6 +38,6 @@ MCFIRST = ToolKind(
     program=_program,
     role=ProgramRole.LISTENER,
     installed=InstalledProgram(
-        command_lines=_command_lines, reader=lambda _: McFirstLines(), package="ssmping"
+        command_lines=_command_lines, reader=lambda _: McFirstParser(), package="ssmping"
     ),
 )

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from ipaddress import IPv4Address, IPv4Network
 
 from multicast_harness.engine.common.host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
-from multicast_harness.ingest.outputs.probes.probe_lines import OmpingLines
+from multicast_harness.ingest.outputs.probes.probe_lines import OmpingParser
 from multicast_harness.net.protocols.probes.omping import Omping, OmpingConfig, Peer, TransportMethod
 from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.workloads.omping import PlanOmping
@@ -59,6 +59,9 @@ def _command_lines(plan: Plan, tool: PlanOmping, interface: str) -> Mapping[Prog
 OMPING = ToolKind(
     program=_program,
     installed=InstalledProgram(
-        command_lines=_command_lines, reader=lambda _: OmpingLines(), needs_terminal=True, keeps_answers=False
+        command_lines=_command_lines,
+        reader=lambda _: OmpingParser(),
+        needs_terminal=True,
+        keeps_answers=False,
     ),
 )

@@ -20,7 +20,7 @@ _PRIORITY = 1
 
 
 @contextmanager
-def ahead_of_others(programs: Iterable[int] = ()) -> Iterator[None]:
+def raised_priority(programs: Iterable[int] = ()) -> Iterator[None]:
     """Raise the priority of this process and the given child processes for the duration of the block.
 
     Processes started inside the block keep the raised priority until they exit.
@@ -36,7 +36,7 @@ def ahead_of_others(programs: Iterable[int] = ()) -> Iterator[None]:
             _restore_priority(process, nice)
 
 
-def may_go_first() -> bool:
+def can_raise_priority() -> bool:
     """Return whether the kernel allows this process, and therefore its labs, to raise their priority."""
     if not is_linux():
         return False

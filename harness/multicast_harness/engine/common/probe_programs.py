@@ -10,7 +10,7 @@ import random
 
 from multicast_harness.engine.common.corosync import COROSYNC
 from multicast_harness.engine.common.discovery import DISCOVERY
-from multicast_harness.engine.common.host_programs import Hosted, InstalledProgram, ToolKind
+from multicast_harness.engine.common.host_programs import InstalledProgram, ScheduledProgram, ToolKind
 from multicast_harness.engine.common.mcfirst import MCFIRST
 from multicast_harness.engine.common.omping import OMPING
 from multicast_harness.engine.common.ssmping import SSMPING
@@ -45,7 +45,7 @@ def installed_program(tool: PlanTool) -> InstalledProgram:
 
 def programs_of(
     plan: Plan, tool: PlanTool, chance_seed: int, *, installed: bool = False
-) -> tuple[Hosted, ...]:
+) -> tuple[ScheduledProgram, ...]:
     """Create the programs for a tool: any server first, then one program per host in order.
 
     With ``installed``, the programs represent the installed ones, where one server handles both IP versions.
@@ -55,7 +55,7 @@ def programs_of(
     for name in tool.hosts:
         chance = random.Random(f"{chance_seed} {tool.number} {name}")  # noqa: S311  must be reproducible
         found.append(
-            Hosted(
+            ScheduledProgram(
                 host=name,
                 role=kind.role,
                 program=kind.program(plan, tool, plan.host(name), chance),

@@ -10,21 +10,21 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from multicast_harness.analysis.observations.model import Membership, ToolAnswered, ToolAsked, ToolEnded
+from multicast_harness.analysis.observations.model import Membership, ToolEnded, ToolReplies, ToolRequests
 from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.common.event_records import Happened
+from multicast_harness.engine.common.event_records import EventContext
 from multicast_harness.engine.common.probe_programs import KINDS
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
-    Asked,
-    AskedAll,
+    AnswerReceived,
     Cast,
-    Ended,
     Event,
-    Figures,
     Join,
     Leave,
+    PeerStatistics,
+    ProgramExited,
+    RequestSent,
+    RequestSentToAll,
 )
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import PlanHost
@@ -34,7 +34,7 @@ _ROUNDING_S = 1e-6
 _ALL = -1
 """Key used instead of a peer address for requests that are sent to all peers at once."""
 
-Wanted = Callable[[str, int, Address, SourceFilter | None], None]
+MembershipCallback = Callable[[str, int, Address, SourceFilter | None], None]
 """Callback that receives a host, a tool number, a group and the tool's source filter (None: not joined)."""
 
 
@@ -53,7 +53,7 @@ class _Requests:
 class _Answers:
     """A run of replies that differ from the first reply, ``like``, only in their sequence numbers."""
 
-    like: Answered
+    like: AnswerReceived
     first_s: float
     last_s: float
     first: int
@@ -61,7 +61,7 @@ class _Answers:
 
 
 class ToolRecords:
-    """Writes the records of one tool, using an ``Account`` for each participating host.
+    """Writes the records of one tool, using an ``HostToolRecorder`` for each participating host.
 
     A request or reply continues a run if it is less than half a period early or late. ``slack_s`` is an extra
     tolerance for scheduling delays on a real host. ``wanted`` is called when a membership changes.
@@ -74,19 +74,19 @@ class ToolRecords:
         emit: Emit,
         *,
         slack_s: float = 0.0,
-        wanted: Wanted | None = None,
+        wanted: MembershipCallback | None = None,
     ) -> None:
         self._names = names_by_address(hosts)
         self._tool = tool
         self._emit = emit
         self._slack_s = tool.period_s / 2 + tool.uneven_s + slack_s + _ROUNDING_S
         self._wanted = wanted
-        self._accounts: dict[str, Account] = {}
+        self._accounts: dict[str, HostToolRecorder] = {}
 
-    def of(self, host: str) -> Account:
+    def of(self, host: str) -> HostToolRecorder:
         """Return the account for a host, creating it if necessary."""
         if host not in self._accounts:
-            self._accounts[host] = Account(
+            self._accounts[host] = HostToolRecorder(
                 self._tool, host, self._names, self._emit, slack_s=self._slack_s, wanted=self._wanted
             )
         return self._accounts[host]
@@ -97,7 +97,7 @@ class ToolRecords:
             account.flush()
 
 
-class Account:
+class HostToolRecorder:
     """Converts the events of a tool's program on ``host`` to records.
 
     Only one join record and one leave record are written for the host, regardless of how many groups and
@@ -112,7 +112,7 @@ class Account:
         emit: Emit,
         *,
         slack_s: float,
-        wanted: Wanted | None,
+        wanted: MembershipCallback | None,
     ) -> None:
         self.tool = tool
         self.host = host
@@ -133,23 +133,23 @@ class Account:
     def __call__(self, event: Event, at_s: float, /) -> None:
         """Process an event. Timestamps must not decrease."""
         match event:
-            case Answered():
+            case AnswerReceived():
                 self._answered(event, at_s)
-            case Asked():
+            case RequestSent():
                 self._asked(int(event.peer), (event.peer,), event.sequence, at_s)
-            case AskedAll():
+            case RequestSentToAll():
                 self._asked(_ALL, event.peers, event.sequence, at_s)
             case Join() | Leave():
                 self._change_membership(event, at_s)
-            case Ended():
+            case ProgramExited():
                 self.flush()
                 self._leave_all(at_s)
                 self.has_ended = True
                 self._emit(ToolEnded(at_s=at_s, tool=self.tool.number, host=self.host, status=event.status))
             case _:
-                if isinstance(event, Figures):
+                if isinstance(event, PeerStatistics):
                     self.flush()
-                when = Happened(at_s=at_s, tool=self.tool.number, host=self.host, name=self._name)
+                when = EventContext(at_s=at_s, tool=self.tool.number, host=self.host, name=self._name)
                 self._emit(self._records[type(event)](event, when))
 
     def flush(self) -> None:
@@ -202,7 +202,7 @@ class Account:
             self._write_requests(run)
         self._requests[key] = _Requests(peers, at_s, at_s, sequence, sequence + 1)
 
-    def _answered(self, event: Answered, at_s: float) -> None:
+    def _answered(self, event: AnswerReceived, at_s: float) -> None:
         key = (int(event.peer), event.cast, event.duplicate)
         run = self._answers.get(key)
         if run is not None:
@@ -224,7 +224,7 @@ class Account:
     def _write_requests(self, run: _Requests) -> None:
         for peer in run.peers:
             self._emit(
-                ToolAsked(
+                ToolRequests(
                     at_s=run.last_s,
                     tool=self.tool.number,
                     host=self.host,
@@ -237,7 +237,7 @@ class Account:
     def _write_answers(self, run: _Answers) -> None:
         like = run.like
         self._emit(
-            ToolAnswered(
+            ToolReplies(
                 at_s=run.first_s,
                 last_s=run.last_s,
                 tool=self.tool.number,
@@ -265,7 +265,7 @@ def _filter(sources: list[Address | None]) -> SourceFilter | None:
         return None
     named = [source for source in sources if source is not None]
     if len(named) < len(sources):
-        return EVERY_SOURCE
+        return ANY_SOURCE
     return SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(named, key=int)))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import lru_cache
 
-from multicast_harness.analysis.observations.model import Igmp, Mode, Queried, TableLine
+from multicast_harness.analysis.observations.model import Igmp, Mode, Queried, TableUpdate
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
@@ -28,7 +28,7 @@ class Journal:
     def changed(self, dialect: Dialect, change: TableChange, now: float) -> None:
         """Record that a table entry was added or removed."""
         self._emit(
-            TableLine(
+            TableUpdate(
                 at_s=self._scenario(now),
                 switch=self._device,
                 table=change.table.value,

@@ -14,7 +14,7 @@ from collections.abc import Iterable
 from typing import ClassVar, Protocol, assert_never
 
 from multicast_harness.engine.common.protocol_records import Journal
-from multicast_harness.net.protocols.dialect import Dialect, is_of_a_member
+from multicast_harness.net.protocols.dialect import Dialect, is_report_or_leave
 from multicast_harness.net.protocols.effects import (
     Effect,
     ForwardingMode,
@@ -44,7 +44,7 @@ class Alarm(Protocol):
         """The time of the next call, or ``math.inf`` if none is scheduled."""
 
 
-class Plane:
+class ProtocolPlane:
     """One protocol's state machine, settings (in scenario seconds) and forwarding tables."""
 
     __slots__ = ("behaviour", "machine", "tables")
@@ -59,7 +59,7 @@ class Plane:
         self.behaviour = behaviour
         self.tables.settings = behaviour.forwarding
 
-    def may_know(self, heard: MessageSeen) -> bool:
+    def may_be_refresh(self, heard: MessageSeen) -> bool:
         """Return whether a message is a report that may only refresh existing state."""
         if heard.sent or not heard.what.startswith("report"):
             return False
@@ -86,7 +86,7 @@ class SnoopingDriver(ABC):
         ports = tuple(port.name for port in switch.ports)
         queue = GroupQueue()
         self._planes = {
-            dialect: Plane(behaviour, SnoopingSwitch(self._scaled(behaviour), ports, queue))
+            dialect: ProtocolPlane(behaviour, SnoopingSwitch(self._scaled(behaviour), ports, queue))
             for dialect, behaviour in switch.behaviour.items()
         }
 
@@ -186,7 +186,7 @@ class SnoopingDriver(ABC):
 
     # --- running the state machines -----------------------------------------------------------------------
 
-    def _plane_of(self, frame: bytes) -> Plane | None:
+    def _plane_of(self, frame: bytes) -> ProtocolPlane | None:
         """Return the plane for a frame's network protocol, or None if such frames are only forwarded."""
         dialect = Dialect.of_frame(frame)
         return None if dialect is None else self._planes.get(dialect)
@@ -203,7 +203,7 @@ class SnoopingDriver(ABC):
         if carries_pim(frame) and not (behaviour.snooping and behaviour.learn_router_from_pim):
             return []
         sends = self._apply_effects(behaviour.dialect, plane.machine.receive(port, frame, now), now)
-        if self.keeps_reports_from_nodes and is_of_a_member(frame):
+        if self.keeps_reports_from_nodes and is_report_or_leave(frame):
             sends = [send for send in sends if send.port not in self._nodes]
         if behaviour.one_list_of_routers:
             for dialect, other in self._planes.items():
@@ -244,7 +244,7 @@ class SnoopingDriver(ABC):
                 case Send():
                     sends.append(effect)
                 case MessageSeen():
-                    if self.records_every_report or not plane.may_know(effect):
+                    if self.records_every_report or not plane.may_be_refresh(effect):
                         journal.heard(dialect, effect, now)
                     else:
                         held_back = effect

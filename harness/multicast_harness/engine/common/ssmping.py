@@ -10,13 +10,13 @@ import random
 from collections.abc import Iterator, Mapping
 
 from multicast_harness.engine.common.host_programs import (
-    Hosted,
     InstalledProgram,
     ProgramRole,
+    ScheduledProgram,
     ToolKind,
     address_of,
 )
-from multicast_harness.ingest.outputs.probes.probe_lines import SsmpingLines
+from multicast_harness.ingest.outputs.probes.probe_lines import SsmpingParser
 from multicast_harness.net.protocols.probes.ssmping import (
     SsmpingClient,
     SsmpingConfig,
@@ -43,11 +43,11 @@ def _program(plan: Plan, tool: SsmpingdClients, host: PlanHost, chance: random.R
     return SsmpingClient(config)
 
 
-def _servers(plan: Plan, tool: SsmpingdClients, installed: bool) -> Iterator[Hosted]:
+def _servers(plan: Plan, tool: SsmpingdClients, installed: bool) -> Iterator[ScheduledProgram]:
     clients = (other for other in plan.tools if isinstance(other, SsmpingdClients))
     sharing = [client for client in clients if _server_of(client, installed) == _server_of(tool, installed)]
     if sharing and sharing[0].number == tool.number:
-        yield Hosted(
+        yield ScheduledProgram(
             host=tool.server,
             role=ProgramRole.SERVER,
             program=SsmpingServer(SsmpingServerConfig(version=tool.version, rationed=False)),
@@ -83,7 +83,7 @@ SSMPING = ToolKind(
     program=_program,
     servers=_servers,
     installed=InstalledProgram(
-        command_lines=_command_lines, reader=lambda _: SsmpingLines(), package="ssmping"
+        command_lines=_command_lines, reader=lambda _: SsmpingParser(), package="ssmping"
     ),
 )
 """Used for both ssmping and asmping, which differ only in the group that their hosts join."""

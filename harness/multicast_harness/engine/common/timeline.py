@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Protocol, assert_never
 
-from multicast_harness.analysis.observations.model import Acted
+from multicast_harness.analysis.observations.model import StepExecuted
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
@@ -73,7 +73,7 @@ class Timeline:
         """Execute one step. The step is recorded first so that it precedes its effects in the record."""
         name = action.name or ""
         self._emit(
-            Acted(at_s=action.at_s, text=action.text, name=name, late_s=late_s, devices=action.devices)
+            StepExecuted(at_s=action.at_s, text=action.text, name=name, late_s=late_s, devices=action.devices)
         )
         network = self._network
         match action.kind:

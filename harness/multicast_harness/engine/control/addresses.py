@@ -104,10 +104,10 @@ def names() -> tuple[str, ...]:
     fields = (line.split() for line in lines)
     paths = (found[-1] for found in fields if len(found) == _FIELDS and found[_FLAGS] == _LISTENS)
     found = {path.removeprefix(begin) for path in paths if path.startswith(begin)}
-    return tuple(name for name in sorted(found) if is_there(name))
+    return tuple(name for name in sorted(found) if lab_exists(name))
 
 
-def is_there(name: str) -> bool:
+def lab_exists(name: str) -> bool:
     """Return whether the current user has a lab with exactly this name."""
     try:
         connect(name, _CONNECT_TIMEOUT_S).close()
@@ -126,13 +126,13 @@ def connect(name: str, limit_s: float) -> socket.socket:
     except OSError as error:
         sock.close()
         raise NoLabError(f'the lab "{name}" is no longer running') from error
-    if not is_own(sock):
+    if not is_same_user(sock):
         sock.close()
         raise NoLabError(f'the lab "{name}" belongs to another user')
     return sock
 
 
-def is_own(sock: socket.socket) -> bool:
+def is_same_user(sock: socket.socket) -> bool:
     """Return whether the peer of a connection runs as the current user."""
     return credentials(sock)[1] == os.getuid()
 

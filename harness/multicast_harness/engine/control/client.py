@@ -13,13 +13,13 @@ from multicast_harness.engine.control import addresses, messages
 from multicast_harness.engine.control.addresses import NoLabError
 from multicast_harness.engine.control.messages import Message
 from multicast_harness.errors import ExitCode, HarnessError, LabError
-from multicast_harness.name_matching import listed, meant
+from multicast_harness.name_matching import format_names, resolve_name
 
 _RESPONSE_TIMEOUT_S = 20.0
 _EXIT_TIMEOUT_S = 20.0
 
 
-class RefusedError(HarnessError):
+class RequestRejectedError(HarnessError):
     """Raised when the lab daemon rejects a request. It carries the daemon's message and exit code."""
 
     def __init__(self, message: str, exit_code: int) -> None:
@@ -28,7 +28,7 @@ class RefusedError(HarnessError):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Answer:
+class Response:
     """A response from the lab daemon. The caller must close the file descriptors that come with it."""
 
     said: Message
@@ -40,24 +40,24 @@ class Answer:
         return dict(zip(self.said["kinds"], self.descriptors, strict=True))
 
 
-def choose(name: str | None) -> str:
+def select_lab(name: str | None) -> str:
     """Return the lab whose name is or starts with ``name``, or the only lab if ``name`` is None.
 
     Raises NoLabError or UnknownNameError.
     """
-    if name and addresses.is_there(name):
+    if name and addresses.lab_exists(name):
         return name
     there = addresses.names()
     if not there:
         raise NoLabError("no lab is running; start one with: mcast up FILE")
     if name is not None:
-        return meant(name, there, "lab")
+        return resolve_name(name, there, "lab")
     if len(there) > 1:
-        raise NoLabError(f"several labs are running; select one with --lab NAME: {listed(there)}")
+        raise NoLabError(f"several labs are running; select one with --lab NAME: {format_names(there)}")
     return there[0]
 
 
-def ask(lab: str, do: str, **details: object) -> Answer:
+def send_request(lab: str, do: str, **details: object) -> Response:
     """Send a request to a lab daemon and return the response.
 
     Raises NoLabError, RefusedError, or LabError if the daemon does not respond.
@@ -82,19 +82,19 @@ def ask(lab: str, do: str, **details: object) -> Answer:
         raise NoLabError(f'the lab "{lab}" is no longer running')
     response, descriptors = found
     if "error" in response:
-        raise RefusedError(str(response["error"]), int(response["exit_code"]))
-    return Answer(said=response, descriptors=descriptors)
+        raise RequestRejectedError(str(response["error"]), int(response["exit_code"]))
+    return Response(said=response, descriptors=descriptors)
 
 
 def enter(lab: str, node: str) -> tuple[str, dict[str, int]]:
     """Resolve a node or switch name, and return it with its namespace descriptors by type."""
-    answer = ask(lab, "enter", device=node)
+    answer = send_request(lab, "enter", device=node)
     return answer.said["device"], answer.namespaces
 
 
-def look(lab: str, place: str) -> tuple[str, str, dict[str, int]]:
+def resolve_capture_point(lab: str, place: str) -> tuple[str, str, dict[str, int]]:
     """Resolve a capture point, such as ``n1`` or ``sw1:p3``, to its device, interface and namespaces."""
-    answer = ask(lab, "look", place=place)
+    answer = send_request(lab, "look", place=place)
     return answer.said["device"], answer.said["port"], answer.namespaces
 
 

@@ -22,7 +22,7 @@ from typing import Self
 
 _HEADER = struct.Struct("!BI")
 CHUNK = 1 << 16
-AT_ONCE = select.PIPE_BUF
+PIPE_WRITE_SIZE = select.PIPE_BUF
 """The number of bytes that a pipe accepts without blocking once poll(2) reports it writable (pipe(7))."""
 Size = tuple[int, int]
 """Rows and columns of a terminal."""
@@ -32,7 +32,7 @@ class Kind(IntEnum):
     """The frame type. Except for the first three types, the payload is a number as text, or empty."""
 
     BEGIN = 1
-    """Sent to the remote side. The payload is a pickled ``Wanted`` that describes the function to run."""
+    """Sent to the remote side. The payload is a pickled ``ExecRequest`` for the function to run."""
     INPUT = 2
     """Input for the program, sent on request. An empty payload means end of file."""
     OUTPUT = 3
@@ -50,7 +50,7 @@ class Kind(IntEnum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Wanted:
+class ExecRequest:
     """A request to run a picklable function in a working directory.
 
     The function runs on a terminal of the given ``size``, or on pipes if ``size`` is None. If
@@ -78,7 +78,7 @@ class Frames:
         return self._sock.fileno()
 
     @property
-    def is_behind(self) -> bool:
+    def has_unsent_data(self) -> bool:
         """Whether any data is waiting to be sent."""
         return bool(self._unsent)
 

@@ -9,7 +9,7 @@ from typing import Any
 
 Message = dict[str, Any]
 
-MOST_DESCRIPTORS = 8
+MAX_DESCRIPTORS = 8
 KERNEL = "kernel"
 """Replaces the namespace types if a lab has a separate kernel. The connection itself then leads to it."""
 _READ_SIZE = 1 << 16
@@ -26,7 +26,7 @@ def send(sock: socket.socket, message: Message, descriptors: Sequence[int] = ())
 
 def receive(sock: socket.socket) -> tuple[Message, list[int]] | None:
     """Return the next message and its descriptors, or None if the peer has closed. Raises OSError."""
-    data, descriptors, _, _ = socket.recv_fds(sock, _READ_SIZE, MOST_DESCRIPTORS)
+    data, descriptors, _, _ = socket.recv_fds(sock, _READ_SIZE, MAX_DESCRIPTORS)
     while data and not data.endswith(b"\n"):
         more = sock.recv(_READ_SIZE)
         if not more:

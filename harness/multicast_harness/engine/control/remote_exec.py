@@ -18,7 +18,16 @@ from contextlib import suppress
 from typing import Any
 
 from multicast_harness.engine.control._signals import HANDED_ON
-from multicast_harness.engine.control.frames import AT_ONCE, CHUNK, Frames, Kind, Signals, Size, Wanted, ready
+from multicast_harness.engine.control.frames import (
+    CHUNK,
+    PIPE_WRITE_SIZE,
+    ExecRequest,
+    Frames,
+    Kind,
+    Signals,
+    Size,
+    ready,
+)
 
 _LOST = 128 + signal.SIGKILL
 """The exit status of a program that is terminated together with its lab."""
@@ -53,7 +62,7 @@ class _Command:
         self._status: int | None = None
 
     def run(self, act: Callable[[], int]) -> int:
-        wanted = Wanted(
+        wanted = ExecRequest(
             act=act,
             folder=_folder(),
             size=_size() if self._on_terminal else None,
@@ -83,7 +92,7 @@ class _Command:
         if self._on_terminal and is_ours and self._terminal_before is None:
             self._terminal_before = termios.tcgetattr(_STDIN)
             tty.setraw(_STDIN, termios.TCSADRAIN)
-        events = (select.POLLIN if reads else 0) | (select.POLLOUT if self._frames.is_behind else 0)
+        events = (select.POLLIN if reads else 0) | (select.POLLOUT if self._frames.has_unsent_data else 0)
         wanted = {self._signals.fileno(): select.POLLIN, self._frames.fileno(): events}
         wanted |= {number: select.POLLOUT for number, data in self._unwritten.items() if data}
         if self._is_asked and is_ours:
@@ -119,7 +128,7 @@ class _Command:
 
     def _write(self, number: int, data: bytearray) -> None:
         try:
-            del data[: os.write(number, data[:AT_ONCE])]
+            del data[: os.write(number, data[:PIPE_WRITE_SIZE])]
         except BlockingIOError:
             pass
         except OSError:  # the reader has gone

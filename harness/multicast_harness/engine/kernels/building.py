@@ -29,29 +29,29 @@ _NEEDED = {"gcc": "gcc", "make": "make", "flex": "flex", "bison": "bison", "bc":
 _LAST_LINES = 15
 _COMPILED = re.compile(r"^\s+(?:CC|AS|LD|AR)\s+(\S+)")
 
-Tell = Callable[[str], None]
+ProgressCallback = Callable[[str], None]
 """A callback that receives short progress messages."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Missing:
+class MissingRequirement:
     """A missing build requirement, with a description (``what``) and the Debian package that provides it."""
 
     what: str
     package: str
 
 
-def missing(source: Path | None) -> tuple[Missing, ...]:
+def missing(source: Path | None) -> tuple[MissingRequirement, ...]:
     """Return the missing requirements for building ``source``, or the distribution's source if None."""
     found = [
-        Missing(what=program, package=package)
+        MissingRequirement(what=program, package=package)
         for program, package in _NEEDED.items()
         if shutil.which(program) is None
     ]
     if not _has_headers():
-        found.append(Missing(what="the C library headers", package="libc6-dev"))
+        found.append(MissingRequirement(what="the C library headers", package="libc6-dev"))
     if source is None and newest_source() is None:
-        found.append(Missing(what="the kernel source", package="linux-source"))
+        found.append(MissingRequirement(what="the kernel source", package="linux-source"))
     return tuple(found)
 
 
@@ -75,7 +75,7 @@ def _numbers(text: str) -> tuple[int, ...]:
     return tuple(map(int, re.findall(r"\d+", text)))
 
 
-def build(source: Path | None, jobs: int, tell: Tell) -> Kernel:
+def build(source: Path | None, jobs: int, tell: ProgressCallback) -> Kernel:
     """Build a kernel from an archive or folder and cache it. None selects the distribution's source.
 
     Raises HostError if this host is unsupported or lacks a requirement. Raises LabError, with the compiler's
@@ -112,14 +112,14 @@ def build(source: Path | None, jobs: int, tell: Tell) -> Kernel:
         return _install(release, output, kept)
 
 
-def _unpacked(archive: Path, folder: Path, tell: Tell) -> Path:
+def _unpacked(archive: Path, folder: Path, tell: ProgressCallback) -> Path:
     tell(f"unpacking {archive.name}")
     _run(("tar", "-C", str(folder), "--exclude=*/Documentation/*/*", "-xf", str(archive)))
     (tree,) = (path for path in folder.iterdir() if path.is_dir())
     return tree
 
 
-def _copied(source: Path, folder: Path, tell: Tell) -> Path:
+def _copied(source: Path, folder: Path, tell: ProgressCallback) -> Path:
     tell(f"copying {source}")
     tree = folder / "source"
     _run(("cp", "-a", "--reflink=auto", "--", str(source.resolve()), str(tree)))
@@ -145,7 +145,7 @@ def _has_option(tree: Path, option: str) -> bool:
     return found.returncode == 0
 
 
-def _run(command: tuple[str, ...], tell: Tell | None = None) -> None:
+def _run(command: tuple[str, ...], tell: ProgressCallback | None = None) -> None:
     """Run a build step. On failure, raise LabError with the last lines of its output."""
     last_lines: list[str] = []
     done = 0

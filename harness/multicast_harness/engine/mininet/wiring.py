@@ -17,9 +17,9 @@ from dataclasses import asdict
 from pathlib import Path
 
 from multicast_harness.engine.mininet.installed import interpreter
-from multicast_harness.engine.netns.links.cabling import RELAY, Plug
-from multicast_harness.engine.netns.links.descriptor_fabric import HeldFabric
-from multicast_harness.engine.netns.links.relayed_links import CutCables
+from multicast_harness.engine.netns.links.cabling import RELAY, LinkEndpoint
+from multicast_harness.engine.netns.links.descriptor_fabric import DescriptorFabric
+from multicast_harness.engine.netns.links.relayed_links import RelayedLinks
 from multicast_harness.engine.netns.links.wiring import BRIDGE
 from multicast_harness.engine.netns.linux.namespaces import inside, quiet_namespace
 from multicast_harness.engine.netns.linux.sockets import INTERFACE_INDEX
@@ -39,7 +39,7 @@ _MAX_MESSAGE_BYTES = 4096
 _HINT = "run mcast doctor to find out what is missing, or use --backend netns, which does not need Mininet"
 
 
-class MininetWiring(HeldFabric):
+class MininetWiring(DescriptorFabric):
     """Builds a network from specifications using Mininet. See ``Wiring``."""
 
     _process: subprocess.Popen[str] | None = None
@@ -52,7 +52,7 @@ class MininetWiring(HeldFabric):
         switches = {switch.name for switch in self._switches}
         for name, fd in self._created_nodes(self._maker):
             if name == RELAY:
-                self._cut = CutCables(fd, self._cabling.inner)
+                self._cut = RelayedLinks(fd, self._cabling.inner)
             else:
                 (self._switch_fds if name in switches else self._host_fds)[name] = fd
             if name not in self._host_fds:
@@ -119,7 +119,7 @@ class MininetWiring(HeldFabric):
         """Return the network description as JSON. Interfaces in a shared namespace belong to its node."""
         nodes = {host.name: host.node or host.name for host in self._hosts}
 
-        def end(plug: Plug) -> dict[str, object]:
+        def end(plug: LinkEndpoint) -> dict[str, object]:
             return {"node": nodes.get(plug.device, plug.device), **asdict(plug)}
 
         relay = (RELAY,) if self._cabling.inner else ()

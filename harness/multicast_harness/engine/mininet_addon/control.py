@@ -1,7 +1,7 @@
 """The control process of a switch in plain Mininet.
 
 Usage: ``python -m multicast_harness.engine.mininet_addon.control SETTINGS``, where SETTINGS is JSON for
-``plan_alone``.
+``single_switch_plan``.
 
 The process runs in the switch's network namespace, which contains the ports. It creates the bridge and drives
 it with the same code that a lab uses for the profile. It prints ``ready`` on standard output, logs table
@@ -18,10 +18,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from multicast_harness.analysis.observations.model import Mode, Record, TableLine
+from multicast_harness.analysis.observations.model import Mode, Record, TableUpdate
 from multicast_harness.analysis.observations.phrases import change
 from multicast_harness.engine.mininet_addon.command_line import plan_of
-from multicast_harness.engine.netns.links.descriptor_fabric import HeldFabric
+from multicast_harness.engine.netns.links.descriptor_fabric import DescriptorFabric
 from multicast_harness.engine.netns.links.wiring import BRIDGE, HostSpec, LinkSpec, SwitchSpec
 from multicast_harness.engine.netns.linux import link_states, messages
 from multicast_harness.engine.netns.linux.link_states import OperState
@@ -37,7 +37,7 @@ from multicast_harness.plan.types.model import Plan
 _POLL_INTERVAL_S = 0.05
 
 
-class Adopted(HeldFabric):
+class ExistingFabric(DescriptorFabric):
     """The fabric of the single switch in this process's namespace, whose ports already exist."""
 
     def __init__(
@@ -71,7 +71,7 @@ class Adopted(HeldFabric):
         return self._indexes[port]
 
 
-def plan_alone(asked: dict[str, Any]) -> Plan:
+def single_switch_plan(asked: dict[str, Any]) -> Plan:
     """Return a plan that contains only this switch, with Mininet's port names."""
     name, ports = f"sw{asked['number']}", asked["ports"]
     settings = {"profile": asked["profile"], **asked["settings"]}
@@ -92,7 +92,9 @@ class Control:
         self._loop = Loop()
         self._clock = Clock(speed=plan.speed)
         ports = [port.name for port in self._switch.ports]
-        self._devices = Devices(plan, self._loop, self._clock, _log_record, partial(Adopted, ports=ports))
+        self._devices = Devices(
+            plan, self._loop, self._clock, _log_record, partial(ExistingFabric, ports=ports)
+        )
         self._up = dict.fromkeys(ports, True)
         self._netlink = NetlinkSocket()
 
@@ -120,13 +122,13 @@ class Control:
 
 
 def _log_record(record: Record) -> None:
-    if isinstance(record, TableLine | Mode):
+    if isinstance(record, TableUpdate | Mode):
         print(change(record), file=sys.stderr, flush=True)  # noqa: T201  the switch's log
 
 
 if __name__ == "__main__":
     try:
-        Control(plan_alone(json.loads(sys.argv[1]))).run()
+        Control(single_switch_plan(json.loads(sys.argv[1]))).run()
     except HarnessError as _error:
         print(_error, file=sys.stderr)  # noqa: T201
         sys.exit(int(_error.exit_code))

@@ -63,7 +63,7 @@ def _until(last_s: float | None, speed: float) -> str:
     return f"received until {until}"
 
 
-def take_part(speed: float, own: str) -> dict[str, float]:
+def run_test_host(speed: float, own: str) -> dict[str, float]:
     """Send and receive until the test ends. Return the time of the last datagram from each other host."""
     for setting in Path("/proc/sys/net/ipv4/conf").glob(f"*/{_REPORT_INTERVAL_SYSCTLS}"):
         setting.write_text(str(max(1, round(int(setting.read_text()) / speed))), encoding="ascii")
@@ -91,4 +91,4 @@ def take_part(speed: float, own: str) -> dict[str, float]:
 
 
 if __name__ == "__main__":
-    print(json.dumps(take_part(float(sys.argv[1]), sys.argv[2])))  # noqa: T201
+    print(json.dumps(run_test_host(float(sys.argv[1]), sys.argv[2])))  # noqa: T201

@@ -55,9 +55,9 @@ class ModelBackend:
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
         """Settle the network, then execute and record the timeline. The options apply only to labs."""
         del options
-        from multicast_harness.engine.model.simulation import World  # noqa: PLC0415
+        from multicast_harness.engine.model.simulation import Simulation  # noqa: PLC0415
 
-        World(
+        Simulation(
             plan,
             emit,
             settles_in_s=self._settles_in_s,

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness.engine.model.cables import CableEnd
+from multicast_harness.engine.model.cables import LinkEnd
 from multicast_harness.plan.types.model import Plan
 
-Ends = dict[tuple[str, str], CableEnd]
+Ends = dict[tuple[str, str], LinkEnd]
 """All link ends, keyed by device and port."""
 
 
-class StandingBy:
+class BondLinks:
     """Tracks which member links of bonds are on standby and which are up."""
 
     def __init__(self, plan: Plan, ends: Ends) -> None:
@@ -24,7 +24,7 @@ class StandingBy:
         """Return whether the member link at this end of a bond is up, even if it is on standby."""
         return self._up[end]
 
-    def set_link(self, near: CableEnd, *, up: bool) -> None:
+    def set_link(self, near: LinkEnd, *, up: bool) -> None:
         """Set a link down or up. A standby link carries no traffic in either state."""
         far = self._ends[near.far_device, near.far_port]
         for end in (near, far):

@@ -12,8 +12,8 @@ from functools import partial
 from random import Random
 from typing import Protocol
 
-from multicast_harness.engine.common.link_queue import CableQueue, Traits, concerns_traits, traits_of
-from multicast_harness.engine.model.event_queue import Agenda, Receive
+from multicast_harness.engine.common.link_queue import FrameTraits, LinkQueue, applies_to_traits, traits_of
+from multicast_harness.engine.model.event_queue import EventQueue, Receive
 from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
@@ -40,9 +40,9 @@ class DatagramType:
     sizes: tuple[int, ...]
     source_port: int = EPHEMERAL_PORT
 
-    def traits(self, headers: bytes = b"") -> tuple[Traits, ...]:
+    def traits(self, headers: bytes = b"") -> tuple[FrameTraits, ...]:
         """Return the traits of each packet, for matching against impairments."""
-        return tuple(Traits(kinds=self.kinds, size=size, headers=headers) for size in self.sizes)
+        return tuple(FrameTraits(kinds=self.kinds, size=size, headers=headers) for size in self.sizes)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -78,7 +78,7 @@ class Receiver(Protocol):
         """Handle a datagram."""
 
 
-class CableEnd:
+class LinkEnd:
     """The end of a link at (device, port), and the direction from this end to ``far``.
 
     The owner sets ``up`` on both ends together. ``mtu`` is the local MTU and ``far_mtu`` is the remote MTU.
@@ -89,7 +89,7 @@ class CableEnd:
         *("far_mtu", "far_port", "headers_of", "impairments", "last_out_s", "mtu", "port", "up"),
     )
 
-    def __init__(self, agenda: Agenda, seed: int, *, device: str, port: str, mtu: int, up: bool) -> None:
+    def __init__(self, agenda: EventQueue, seed: int, *, device: str, port: str, mtu: int, up: bool) -> None:
         self.device = device
         self.port = port
         self.up = up
@@ -109,9 +109,9 @@ class CableEnd:
         self._seed = seed
         self._chance: Random | None = None
         """Created on first use, because most links need no randomness."""
-        self._holds: CableQueue | None = None
+        self._holds: LinkQueue | None = None
 
-    def connect(self, far: Receiver, end: CableEnd) -> None:
+    def connect(self, far: Receiver, end: LinkEnd) -> None:
         """Connect to the device ``far``, whose end of this link is ``end``."""
         self.far = far
         self._receive = far.receive
@@ -123,11 +123,11 @@ class CableEnd:
         self.impairments = impairments
         if self._chance is None or self._holds is None:
             self._chance = Random(f"{self._seed} {self.device} {self.port}")  # noqa: S311  must be reproducible
-            self._holds = CableQueue(self._chance, 1.0)
+            self._holds = LinkQueue(self._chance, 1.0)
         self._holds.impair(impairments)
 
     @property
-    def is_sound(self) -> bool:
+    def is_unimpaired(self) -> bool:
         """Whether every IGMP, MLD and PIM frame is delivered without delay."""
         return self.up and not self.impairments
 
@@ -156,7 +156,7 @@ class CableEnd:
         return any(
             impairment.holds_frames or 0 < impairment.loss < 1
             for impairment in self.impairments
-            if any(concerns_traits(impairment, traits) for traits in kind.traits())
+            if any(applies_to_traits(impairment, traits) for traits in kind.traits())
         )
 
     def passes(self, kind: DatagramType) -> bool:
@@ -164,7 +164,7 @@ class CableEnd:
         if not self.up or not all(map(self.fits, kind.sizes)):
             return False
         return not any(
-            impairment.loss >= 1 and concerns_traits(impairment, traits)
+            impairment.loss >= 1 and applies_to_traits(impairment, traits)
             for impairment in self.impairments
             for traits in kind.traits()
         )
@@ -187,7 +187,7 @@ class CableEnd:
         for moments in copies if len(arrivals) == 1 else copies[:1]:
             self._deliver(max(moments), partial(receive, self.far_port, datagram))
 
-    def _moments(self, traits: Traits, length: int) -> tuple[float, ...]:
+    def _moments(self, traits: FrameTraits, length: int) -> tuple[float, ...]:
         if self._chance is None or self._holds is None:
             return (self._agenda.now,)
         for impairment in self.impairments:
@@ -195,7 +195,7 @@ class CableEnd:
                 continue  # the queue applies losses on bond member links
             if (
                 impairment.loss
-                and concerns_traits(impairment, traits)
+                and applies_to_traits(impairment, traits)
                 and self._chance.random() < impairment.loss
             ):
                 return ()
@@ -206,10 +206,10 @@ class CableEnd:
         self._agenda.at(out_s, call)
 
 
-class Crowd:
+class ReceiverGroup:
     """The devices behind a set of unimpaired links, for delivering one frame to all of them at once."""
 
-    def __init__(self, agenda: Agenda, ends: Iterable[CableEnd]) -> None:
+    def __init__(self, agenda: EventQueue, ends: Iterable[LinkEnd]) -> None:
         self._agenda = agenda
         self._receivers = tuple((end.far, end.far_port) for end in ends if end.far is not None)
 

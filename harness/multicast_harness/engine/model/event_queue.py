@@ -31,7 +31,7 @@ _MIN_SORTED_BATCH = 64
 """The minimum batch size for which sorting is worthwhile."""
 
 
-class Agenda:
+class EventQueue:
     """The queue of pending events. ``now`` is the current time in scenario seconds."""
 
     def __init__(self) -> None:
@@ -126,7 +126,7 @@ class Alarm:
 
     __slots__ = ("_agenda", "_call", "_planned")
 
-    def __init__(self, agenda: Agenda, call: Call) -> None:
+    def __init__(self, agenda: EventQueue, call: Call) -> None:
         self._agenda = agenda
         self._call = call
         self._planned: list[float] = []

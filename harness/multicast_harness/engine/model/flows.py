@@ -17,8 +17,8 @@ from functools import partial
 
 from multicast_harness.analysis.observations.model import Arrived, Sent
 from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.model.cables import CableEnd, DatagramType, StreamDatagram
-from multicast_harness.engine.model.event_queue import Agenda
+from multicast_harness.engine.model.cables import DatagramType, LinkEnd, StreamDatagram
+from multicast_harness.engine.model.event_queue import EventQueue
 from multicast_harness.engine.model.hosts import Host
 from multicast_harness.engine.model.paths import Paths, Reached, packet_sizes
 from multicast_harness.engine.model.switches import Switch
@@ -69,10 +69,10 @@ class Flows:
     """All streams of a plan."""
 
     def __init__(
-        self, plan: Plan, agenda: Agenda, switches: dict[str, Switch], hosts: dict[str, Host], emit: Emit
+        self, plan: Plan, agenda: EventQueue, switches: dict[str, Switch], hosts: dict[str, Host], emit: Emit
     ) -> None:
         self.paths = Paths(switches, hosts)
-        self.impaired: list[CableEnd | Switch] = []
+        self.impaired: list[LinkEnd | Switch] = []
         """The link ends with impairments and the switches with storm control, which may drop frames."""
         self.wanted: set[tuple[Address, int]] = set()
         """The (group, port) pairs of streams that a program listens to. It receives every datagram."""
@@ -102,7 +102,7 @@ class Flows:
                 flow = _Flow(stream, host, kind_of(stream, host.plan))
                 self._flows.append(flow)
                 self._by_group.setdefault(stream.group, []).append(flow)
-        self.look_for_chance()
+        self.update_simulation_modes()
 
     def finish(self) -> None:
         """Account for all datagrams up to the current time."""
@@ -131,7 +131,7 @@ class Flows:
         for flow in self._flows:
             self._catch_up(flow)
 
-    def look_for_chance(self) -> None:
+    def update_simulation_modes(self) -> None:
         """Determine which flows need individual simulation after links or listeners have changed."""
         self.changing_all()
         controlling = (switch for switch in self._switches.values() if switch.controls_storms)
@@ -144,7 +144,7 @@ class Flows:
                 self._send_next(flow)
             flow.alone = alone
 
-    def _impaired_ends(self) -> list[CableEnd]:
+    def _impaired_ends(self) -> list[LinkEnd]:
         ends = [end for switch in self._switches.values() for end in switch.ends.values()]
         ends += [host.end for host in self._hosts.values() if host.end is not None]
         return [end for end in ends if end.impairments]
@@ -199,7 +199,7 @@ class Flows:
                 flow, ((name, kind) for name, kind in ways if kind is not None), error
             )
         first = self.paths.first_step(flow.sender, kind)
-        if first is None or error or stream.stays_home:
+        if first is None or error or stream.is_host_local:
             return Reach(error=error)
         return self._classify_hosts(flow, self.paths.flood(kind, first), error)
 
@@ -252,7 +252,7 @@ class Flows:
             flow.unreported += 1
         flow.next += 1
         self._send_next(flow)
-        if flow.stream.stays_home:
+        if flow.stream.is_host_local:
             return
         for name, out in addressed:
             end = (self.paths.leaves_by(flow.sender, name) if name else flow.sender).end

@@ -17,26 +17,26 @@ from typing import TYPE_CHECKING
 
 from multicast_harness.engine.common.forged_frames import frame_of
 from multicast_harness.engine.common.protocol_records import Journal
-from multicast_harness.engine.model.cables import CableEnd, Datagram, DatagramType
-from multicast_harness.engine.model.event_queue import Agenda
-from multicast_harness.engine.model.report_refresh import Trail
+from multicast_harness.engine.model.cables import Datagram, DatagramType, LinkEnd
+from multicast_harness.engine.model.event_queue import EventQueue
+from multicast_harness.engine.model.report_refresh import RefreshCache
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.dialect import read as read_frame
 from multicast_harness.net.protocols.effects import (
-    EVERY_SOURCE,
+    ANY_SOURCE,
     Effect,
     FilterMode,
     Send,
     SourceFilter,
     TableChange,
 )
-from multicast_harness.net.protocols.firewall.frames import datagram_of, packet_in
+from multicast_harness.net.protocols.firewall.frames import packet_from_frame, udp_packet
 from multicast_harness.net.protocols.firewall.packet import Direction, OwnAddress, Packet, State
 from multicast_harness.net.protocols.host import NO_SOURCE, MembershipHost
 from multicast_harness.net.protocols.host_config import HostConfig
-from multicast_harness.net.protocols.interface_state import Wants
+from multicast_harness.net.protocols.interface_state import InterfaceFilters
 from multicast_harness.net.protocols.querier import Querier
-from multicast_harness.net.wire.ethernet import is_for
+from multicast_harness.net.wire.ethernet import is_addressed_to
 from multicast_harness.net.wire.membership import Address, ControlFrame, Query
 from multicast_harness.plan.resolve.addresses import mac_bytes
 from multicast_harness.plan.types.model import Cast, Forgery, PeerKind, Plan, PlanHost, PlanStream
@@ -95,7 +95,7 @@ class Host:
         self,
         plan: PlanHost,
         network: Plan,
-        agenda: Agenda,
+        agenda: EventQueue,
         chance: Random,
         journal: Journal,
         arrived: Arrived,
@@ -104,7 +104,7 @@ class Host:
         """Create a host. ``speed`` is the speed of the lab being modelled, whose kernel uses real time."""
         self.name = plan.name
         self.plan = plan
-        self.end: CableEnd | None = None
+        self.end: LinkEnd | None = None
         self.records_queries = False
         self._agenda = agenda
         self._journal = journal
@@ -121,13 +121,13 @@ class Host:
             dialect: Querier(querier.config, ports=(INTERFACE,)) for dialect, querier in plan.querier.items()
         }
         self._has_queried: tuple[Dialect, ...] = ()
-        self._wants = Wants()
+        self._wants = InterfaceFilters()
         self._sockets: dict[int, SourceFilter] = {}
         """The source filter of each stream's socket. It passes nothing if the kernel rejected the join."""
         self._accepted: dict[int, PlanStream] = {}
         """The streams whose joins the kernel accepted."""
         self._wakes_at_s = math.inf
-        self._trail = Trail(agenda)
+        self._trail = RefreshCache(agenda)
         self._firewall = _firewall(plan, network)
         self._answers: Callable[[Address], bool] | None = None
         self.is_guarded = self._firewall is not None
@@ -135,7 +135,7 @@ class Host:
         self._only = next(iter(machines.values())) if len(machines) == 1 and not self._queriers else None
         """The host's state machine if it has exactly one and no querier. Enables a fast path."""
 
-    def take_only(self, answers: Callable[[Address], bool]) -> None:
+    def enable_rp_filter(self, answers: Callable[[Address], bool]) -> None:
         """Enable rp_filter: drop packets if a reply to their source would not use this interface."""
         self._answers = answers
         self.is_guarded = True
@@ -160,14 +160,14 @@ class Host:
     def join_own_groups(self) -> None:
         """Join the groups that the network stack joins automatically."""
         for group in self.plan.own_groups:
-            self.want(group, _STACK_SOCKET, EVERY_SOURCE)
+            self.want(group, _STACK_SOCKET, ANY_SOURCE)
 
     def join(self, stream: PlanStream, sources: tuple[Address, ...]) -> bool:
         """Join a stream's group, restricted to ``sources`` if the stream is source-specific.
 
         Return False if the stream's socket has reached its membership limit.
         """
-        wanted = EVERY_SOURCE
+        wanted = ANY_SOURCE
         if stream.source_specific:
             wanted = SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(sources, key=int)))
         if wanted != NO_SOURCE and not self._has_room(stream):
@@ -225,7 +225,7 @@ class Host:
         self._transmit(frame_of(forgery))
 
     @property
-    def is_genuine(self) -> bool:
+    def is_native(self) -> bool:
         """Whether the host models the native Linux stack rather than an emulated stack."""
         return self._is_genuine
 
@@ -238,14 +238,14 @@ class Host:
             return
         dialect, read = found
         if (only := self._only) is not None and not (self.is_guarded or self.records_queries):
-            due_s = only.hear_again(read, self._agenda.now)
+            due_s = only.receive_repeated_query(read, self._agenda.now)
             if due_s is not None:
                 self._wake_at(due_s)
                 return
-        if self.records_queries and isinstance(read.message, Query) and is_for(self._mac, frame):
+        if self.records_queries and isinstance(read.message, Query) and is_addressed_to(self._mac, frame):
             self._journal.queried(dialect, read.message, read.source, self._agenda.now)
         querier = self._queriers.get(dialect)
-        if querier is not None and not querier.answered(read, port):
+        if querier is not None and not querier.receive_confirmation(read, port):
             self._carry_out_querier(dialect, querier.receive(port, frame, self._agenda.now))
         self._receive_control(dialect, frame, read)
 
@@ -258,12 +258,12 @@ class Host:
         machine = self._igmp if dialect is Dialect.IGMP else self._mld
         if machine is None or (self._is_genuine and not self._reaches_stack(frame)):
             return
-        if machine.hear(read, self._agenda.now):
+        if machine.receive_parsed(read, self._agenda.now):
             self._wake_at(machine.next_answer_s)
 
     def _reaches_stack(self, frame: bytes) -> bool:
         """Return whether a frame is addressed to this host or a group, and passes the firewall."""
-        if not is_for(self._mac, frame):
+        if not is_addressed_to(self._mac, frame):
             return False
         return not self.is_guarded or self._may_pass(Direction.IN, frame)
 
@@ -280,7 +280,7 @@ class Host:
         now = self._agenda.now
         if self._wakes_at_s <= now:  # otherwise this wake-up is stale
             self._wakes_at_s = math.inf
-            frame = None if self._only is None else self._only.answer_again(now)
+            frame = None if self._only is None else self._only.answer_repeated_query(now)
             if frame is None or self.end is None:
                 self._tick()
             else:
@@ -348,11 +348,11 @@ class Host:
 
     def lets_out(self, kind: DatagramType, destination: Address) -> bool:
         """Return whether the host's firewall allows such a datagram to be sent."""
-        return self._firewall is None or self.rules_on(Direction.OUT, kind, destination)
+        return self._firewall is None or self.firewall_accepts(Direction.OUT, kind, destination)
 
     def lets_in(self, kind: DatagramType, destination: Address) -> bool:
         """Return whether the host's stack accepts such a datagram."""
-        return not self.is_guarded or self.rules_on(Direction.IN, kind, destination)
+        return not self.is_guarded or self.firewall_accepts(Direction.IN, kind, destination)
 
     def takes(self, kind: DatagramType, stream: PlanStream) -> bool:
         """Return whether such a datagram is delivered to the stream's socket when it arrives.
@@ -369,11 +369,11 @@ class Host:
         wanted = self._sockets.get(stream.number)
         return wanted is not None and wanted.passes(kind.source)
 
-    def rules_on(
+    def firewall_accepts(
         self, direction: Direction, kind: DatagramType, destination: Address, state: State | None = None
     ) -> bool:
         """Return whether the host's firewall accepts such a datagram with the conntrack state ``state``."""
-        packet = datagram_of(
+        packet = udp_packet(
             *(kind.source, destination, kind.port, kind.hops, kind.sizes),
             source_port=kind.source_port,
             state=state,
@@ -386,7 +386,7 @@ class Host:
             return False
         if self._firewall is None:
             return True
-        return self._firewall.rule(direction, replace(packet, interface=self.plan.interface)).passes
+        return self._firewall.evaluate(direction, replace(packet, interface=self.plan.interface)).passes
 
     def hears(self, group: Address, source: Address) -> bool:
         """Return whether the interface is a member of a group for the given source."""
@@ -394,7 +394,7 @@ class Host:
 
     def _may_pass(self, direction: Direction, frame: bytes) -> bool:
         """Return whether the firewall allows the stack to receive or send an IGMP or MLD frame."""
-        return not self.is_guarded or self.lets_pass(direction, packet_in(frame))
+        return not self.is_guarded or self.lets_pass(direction, packet_from_frame(frame))
 
     def is_member(self, stream: PlanStream) -> bool:
         """Return whether the host has joined the group for this stream."""

@@ -15,9 +15,9 @@ from typing import TYPE_CHECKING
 from multicast_harness.analysis.observations.model import Membership
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.protocol_records import Journal
-from multicast_harness.engine.model.bonds import StandingBy
-from multicast_harness.engine.model.cables import CableEnd, Datagram, StreamDatagram
-from multicast_harness.engine.model.event_queue import Agenda
+from multicast_harness.engine.model.bonds import BondLinks
+from multicast_harness.engine.model.cables import Datagram, LinkEnd, StreamDatagram
+from multicast_harness.engine.model.event_queue import EventQueue
 from multicast_harness.engine.model.flows import Flows
 from multicast_harness.engine.model.headers import Headers
 from multicast_harness.engine.model.hosts import INTERFACE, Host
@@ -38,18 +38,18 @@ _ENOBUFS = errno.errorcode[errno.ENOBUFS]
 class Network:
     """All devices of a plan, connected but not yet started. See ``ModelBackend`` for ``hosts_speed``."""
 
-    def __init__(self, plan: Plan, agenda: Agenda, emit: Emit, hosts_speed: float) -> None:
+    def __init__(self, plan: Plan, agenda: EventQueue, emit: Emit, hosts_speed: float) -> None:
         self._plan = plan
         self._agenda = agenda
         self._emit = emit
-        self._ends: dict[tuple[str, str], CableEnd] = {}
+        self._ends: dict[tuple[str, str], LinkEnd] = {}
         self._joined: set[tuple[str, int]] = set()
         self.switches: dict[str, Switch] = {}
         self.hosts: dict[str, Host] = {}
         self.flows = Flows(plan, agenda, self.switches, self.hosts, emit)
         self._make_devices(hosts_speed)
         self._connect_links()
-        self._standing_by = StandingBy(plan, self._ends)
+        self._standing_by = BondLinks(plan, self._ends)
 
     @cached_property
     def udp(self) -> Udp:
@@ -101,7 +101,7 @@ class Network:
         self.hosts.update((host.name, hosts[host.name]) for host in plan.hosts)
         for host in plan.hosts:
             if host.strict_reverse_path:
-                hosts[host.name].take_only(partial(routes.answers, host))
+                hosts[host.name].enable_rp_filter(partial(routes.answers, host))
 
     def _arrived(self, host: Host, datagram: Datagram) -> None:
         """Handle an individually simulated datagram that arrives at a host. A router forwards it."""
@@ -146,8 +146,8 @@ class Network:
             for port in switch.ports:
                 ends[port.name] = self._ends[switch.name, port.name]
 
-    def _end(self, device: str, port: str, mtu: int, *, up: bool) -> CableEnd:
-        end = CableEnd(self._agenda, self._plan.seed, device=device, port=port, mtu=mtu, up=up)
+    def _end(self, device: str, port: str, mtu: int, *, up: bool) -> LinkEnd:
+        end = LinkEnd(self._agenda, self._plan.seed, device=device, port=port, mtu=mtu, up=up)
         self._ends[device, port] = end
         return end
 
@@ -160,7 +160,7 @@ class Network:
         for behaviour in behaviours:
             changed.configure(behaviour)
         if changed.controls_storms != before:
-            self.flows.look_for_chance()
+            self.flows.update_simulation_modes()
 
     def set_querier(self, host: str, dialect: Dialect, *, on: bool) -> None:
         """Start or stop a host's querier."""
@@ -179,7 +179,7 @@ class Network:
         self.flows.paths.clear()
         switch.port_changed(port, up=up)
         host = self.hosts.get(near.far_device)
-        if up and host is not None and host.is_genuine:
+        if up and host is not None and host.is_native:
             # When the carrier comes up, the kernel resends MLD reports but not IGMP reports.
             host.rejoin((Dialect.MLD,), carrier=True)
 
@@ -190,7 +190,7 @@ class Network:
             end.impair(impaired.impairments)
             if any(impairment.cable is not None for impairment in impaired.impairments):
                 end.headers_of = self._headers.of
-        self.flows.look_for_chance()
+        self.flows.update_simulation_modes()
 
     def topology_changed(self, switch: str) -> None:
         """Notify a switch of a spanning tree topology change."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness.engine.model.cables import CableEnd, DatagramType
+from multicast_harness.engine.model.cables import DatagramType, LinkEnd
 from multicast_harness.engine.model.hosts import Host
 from multicast_harness.engine.model.switches import Switch
 from multicast_harness.plan.topology.next_hops import NextHops, Routes
@@ -39,7 +39,7 @@ class Paths:
     def __init__(self, switches: dict[str, Switch], hosts: dict[str, Host]) -> None:
         self._switches = switches
         self._hosts = hosts
-        self._found: dict[str, dict[str, CableEnd]] = {}
+        self._found: dict[str, dict[str, LinkEnd]] = {}
         self.routes: Routes | None = None
         """Selects the egress interface of multihomed nodes. None if there are no such nodes."""
         self.routing = Routing(())
@@ -50,7 +50,7 @@ class Paths:
         """Discard the cached paths after a link has changed."""
         self._found.clear()
 
-    def next_end(self, switch: str, host: str) -> CableEnd | None:
+    def next_end(self, switch: str, host: str) -> LinkEnd | None:
         """Return the link end on which a switch sends unicast to a host, or None if there is no path."""
         if host not in self._found:
             self._found[host] = self._towards(host)
@@ -60,7 +60,7 @@ class Paths:
             return None if way is None else self.next_end(switch, way[0].name)
         return found
 
-    def _towards(self, host: str) -> dict[str, CableEnd]:
+    def _towards(self, host: str) -> dict[str, LinkEnd]:
         last = self._hosts[host].plan
         end = self._switches[last.switch].ends[last.port]
         if not end.up:

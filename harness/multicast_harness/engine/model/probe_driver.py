@@ -8,21 +8,21 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness.engine.model.event_queue import Agenda, Alarm
+from multicast_harness.engine.model.event_queue import Alarm, EventQueue
 from multicast_harness.engine.model.udp import Udp
 from multicast_harness.net.protocols.probes.program import (
     Effect,
-    Ended,
-    Incoming,
+    IncomingDatagram,
     Join,
     Leave,
     Program,
+    ProgramExited,
     Transmit,
 )
 from multicast_harness.net.sockets.driver import Listener
 
 
-class Moments:
+class ProgramClock:
     """The monotonic scenario clock that programs see, derived from the event queue.
 
     A requested deadline counts as reached even if converting to and from model time causes a rounding error.
@@ -30,7 +30,7 @@ class Moments:
 
     __slots__ = ("_agenda", "_now_s", "_seen_s", "recorded_s", "zero_s")
 
-    def __init__(self, agenda: Agenda, zero_s: float) -> None:
+    def __init__(self, agenda: EventQueue, zero_s: float) -> None:
         self._agenda = agenda
         self.zero_s = zero_s
         self._seen_s = zero_s
@@ -57,7 +57,7 @@ class Moments:
             self.recorded_s = round(now_s, 6)
 
 
-class ProgramAtWork:
+class ProgramDriver:
     """Runs one program on a host from ``start`` until it exits or ``close`` is called.
 
     ``ended`` is the exit status once the program has exited. The constructor opens the sockets and raises
@@ -80,7 +80,13 @@ class ProgramAtWork:
     )
 
     def __init__(
-        self, program: Program, host: str, udp: Udp, agenda: Agenda, moments: Moments, listener: Listener
+        self,
+        program: Program,
+        host: str,
+        udp: Udp,
+        agenda: EventQueue,
+        moments: ProgramClock,
+        listener: Listener,
     ) -> None:
         self.ended: int | None = None
         self._program = program
@@ -109,7 +115,7 @@ class ProgramAtWork:
 
     # --- callbacks from the model -------------------------------------------------------------------------
 
-    def receive(self, datagram: Incoming) -> None:
+    def receive(self, datagram: IncomingDatagram) -> None:
         """Pass a received datagram to the program, unless the sockets are closed."""
         if self._sockets.is_open:
             self._carry_out(self._program.receive(datagram, self._moments.now()))
@@ -139,7 +145,7 @@ class ProgramAtWork:
                     continue
                 case Join() | Leave():
                     self._sockets.change_membership(effect)
-                case Ended():
+                case ProgramExited():
                     self.ended = effect.status
                     self.close()
             self._listener(effect, moments.recorded_s)

@@ -10,13 +10,13 @@ from collections.abc import Iterable
 from functools import partial
 
 from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.common.host_programs import Hosted, ProgramRole
+from multicast_harness.engine.common.host_programs import ProgramRole, ScheduledProgram
 from multicast_harness.engine.common.probe_programs import programs_of
-from multicast_harness.engine.common.probe_records import Account, ToolRecords
-from multicast_harness.engine.model.event_queue import Agenda
-from multicast_harness.engine.model.probe_driver import Moments, ProgramAtWork
+from multicast_harness.engine.common.probe_records import HostToolRecorder, ToolRecords
+from multicast_harness.engine.model.event_queue import EventQueue
+from multicast_harness.engine.model.probe_driver import ProgramClock, ProgramDriver
 from multicast_harness.engine.model.udp import Udp
-from multicast_harness.net.protocols.probes.program import Ended, Say
+from multicast_harness.net.protocols.probes.program import OutputLine, ProgramExited
 from multicast_harness.plan.types.model import Plan
 
 _FAILED = 1
@@ -27,7 +27,7 @@ _INTERRUPTS = 2
 class Probes:
     """All probe tools of a plan."""
 
-    def __init__(self, plan: Plan, agenda: Agenda, udp: Udp, emit: Emit) -> None:
+    def __init__(self, plan: Plan, agenda: EventQueue, udp: Udp, emit: Emit) -> None:
         self._plan = plan
         self._agenda = agenda
         self._udp = udp
@@ -37,7 +37,7 @@ class Probes:
 
     def start(self, zero_s: float) -> None:
         """Schedule the start and stop of every program. Servers start first and stop last."""
-        moments = Moments(self._agenda, zero_s)
+        moments = ProgramClock(self._agenda, zero_s)
         order = list(ProgramRole)
         parts = [
             _Part(hosted, records.of(hosted.host), self._agenda, self._udp, moments)
@@ -65,26 +65,33 @@ class Probes:
 class _Part:
     """One program on its host."""
 
-    def __init__(self, hosted: Hosted, account: Account, agenda: Agenda, udp: Udp, moments: Moments) -> None:
+    def __init__(
+        self,
+        hosted: ScheduledProgram,
+        account: HostToolRecorder,
+        agenda: EventQueue,
+        udp: Udp,
+        moments: ProgramClock,
+    ) -> None:
         self.hosted = hosted
         self._account = account
         self._agenda = agenda
         self._udp = udp
         self._moments = moments
-        self._at_work: ProgramAtWork | None = None
+        self._at_work: ProgramDriver | None = None
 
     def open(self) -> None:
         """Open the sockets. On failure, record an error and exit status as the real tool would produce."""
         hosted = self.hosted
         try:
-            self._at_work = ProgramAtWork(
+            self._at_work = ProgramDriver(
                 hosted.program, hosted.host, self._udp, self._agenda, self._moments, self._account
             )
         except OSError as error:
             self._moments.now()
             at_s = self._moments.recorded_s
-            self._account(Say(text=f"Can't open sockets: {error.strerror}", error=True), at_s)
-            self._account(Ended(status=_FAILED), at_s)
+            self._account(OutputLine(text=f"Can't open sockets: {error.strerror}", error=True), at_s)
+            self._account(ProgramExited(status=_FAILED), at_s)
 
     def start(self) -> None:
         """Start the program, unless its sockets could not be opened."""

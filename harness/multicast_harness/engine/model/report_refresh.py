@@ -5,31 +5,31 @@ entry in every switch on the path to the querier. If no other frame is in transi
 the report, so the switches process it one after another without using the event queue.
 
 If a report only refreshed timers, the next identical report simply restarts the same timers. This is valid
-while ``Agenda.changes`` stays the same, which means that no table, link or setting has changed and the only
-frames have been such reports and general queries.
+while ``EventQueue.changes`` stays the same, which means that no table, link or setting has changed and the
+only frames have been such reports and general queries.
 """
 
 from __future__ import annotations
 
-from multicast_harness.engine.model.cables import CableEnd
-from multicast_harness.engine.model.event_queue import Agenda
+from multicast_harness.engine.model.cables import LinkEnd
+from multicast_harness.engine.model.event_queue import EventQueue
 from multicast_harness.engine.model.switches import Switch
 from multicast_harness.net.protocols.frame_classification import Renewal
 
 
-class Trail:
+class RefreshCache:
     """Caches the timers that a host's last frame restarted, if the frame had no other effect."""
 
     __slots__ = ("_agenda", "_changes", "_frame", "_renewals")
 
-    def __init__(self, agenda: Agenda) -> None:
+    def __init__(self, agenda: EventQueue) -> None:
         self._agenda = agenda
         self._frame = b""
         self._renewals: tuple[Renewal, ...] = ()
         self._changes = -1
-        """The value of ``Agenda.changes`` when the timers were cached."""
+        """The value of ``EventQueue.changes`` when the timers were cached."""
 
-    def send(self, end: CableEnd, frame: bytes) -> None:
+    def send(self, end: LinkEnd, frame: bytes) -> None:
         """Send a frame from a link end, using the fast path for as long as it only refreshes state."""
         agenda = self._agenda
         if agenda.frames:
@@ -47,7 +47,7 @@ class Trail:
         self._agenda.events += len(self._renewals)
         return True
 
-    def _explore(self, end: CableEnd, frame: bytes) -> None:
+    def _explore(self, end: LinkEnd, frame: bytes) -> None:
         """Follow a frame while it only refreshes state, and cache the timers if it has no other effect."""
         agenda = self._agenda
         renewals: list[Renewal | None] = []
@@ -56,8 +56,8 @@ class Trail:
             if end.impairments or not end.up or switch.keeps_reports_from_nodes or machine is None:
                 end.carry(frame)
                 return
-            meaning = machine.meaning(end.far_port, frame)
-            onward = machine.refresh_again(meaning, agenda.now)
+            meaning = machine.classify(end.far_port, frame)
+            onward = machine.refresh_classified(meaning, agenda.now)
             if onward is None:
                 end.carry(frame)
                 return

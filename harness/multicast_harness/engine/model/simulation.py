@@ -18,18 +18,18 @@ from typing import TYPE_CHECKING
 from multicast_harness.analysis.observations.model import Phase, Remark
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.timeline import Timeline
-from multicast_harness.engine.model.event_queue import Agenda
+from multicast_harness.engine.model.event_queue import EventQueue
 from multicast_harness.engine.model.network import Network
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.host_config import HostConfig
 from multicast_harness.net.protocols.snooping import SnoopingSwitch
 from multicast_harness.plan.settings.hosts import (
-    LearningChance,
-    groups_in,
+    LearningCertainty,
+    count_initial_groups,
     igmp_querier,
-    in_order_of_querying,
-    learning,
+    learning_certainty,
     longest_response_s,
+    sort_by_querier_address,
 )
 from multicast_harness.plan.types.by_protocol import ByProtocol
 from multicast_harness.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
@@ -48,7 +48,7 @@ _ARRIVAL_LIMIT_REAL_S = 2.0
 """How long a lab waits for delayed frames after the scenario has ended."""
 
 
-class World:
+class Simulation:
     """The simulation of one plan in virtual time."""
 
     def __init__(
@@ -66,7 +66,7 @@ class World:
         self._joins_after_s = joins_after_s
         self._apart_s = apart_s
         self._emit = emit
-        self._agenda = Agenda()
+        self._agenda = EventQueue()
         self._doubts: dict[tuple[int, bool, ByProtocol[HostConfig], bool], bool] = {}
         with _gc_disabled():
             self.network = Network(plan, self._agenda, emit, hosts_speed)
@@ -161,7 +161,7 @@ class World:
         switches = [switch for switch in self._plan.switches if switch.name in names]
         queriers = [switch for switch in switches if igmp_querier(switch) is not None]
         quiet = [switch for switch in switches if switch not in queriers]
-        for switch in (*quiet, *in_order_of_querying(queriers)):
+        for switch in (*quiet, *sort_by_querier_address(queriers)):
             asks_late = switch in queriers and switch.data_plane is DataPlane.LINUX_BRIDGE
             if asks_late and self._apart_s:
                 agenda.run_until(agenda.now)
@@ -198,15 +198,15 @@ class World:
 
     def _wait_for_uncertain_joins(self, joins: list[tuple[PlanHost, PlanStream]], joined_s: float) -> None:
         """Wait as long as a lab would for hosts whose reports might not get through."""
-        groups = groups_in(self._plan)
+        groups = count_initial_groups(self._plan)
         places = {host.name: self._plan.place_of(host) for host, _ in joins}
         doubtful = [
             (host, stream)
             for host, stream in joins
             if host.up
             and self._may_not_get_through(host, stream)
-            and learning(self._plan.switch(places[host.name][0]), host, stream, groups)
-            is not LearningChance.NEVER
+            and learning_certainty(self._plan.switch(places[host.name][0]), host, stream, groups)
+            is not LearningCertainty.NEVER
         ]
         if not any(self._is_unknown(host, stream) for host, stream in doubtful):
             return
@@ -227,9 +227,9 @@ class World:
         alone = stream.source_specific and stream.senders == (host.name,)
         key = (stream.number, bool(host.firewall), host.emulated, alone)
         if key not in self._doubts:
-            groups = groups_in(self._plan)
-            found = (learning(switch, host, stream, groups) for switch in self._plan.switches)
-            self._doubts[key] = any(likelihood is LearningChance.POSSIBLE for likelihood in found)
+            groups = count_initial_groups(self._plan)
+            found = (learning_certainty(switch, host, stream, groups) for switch in self._plan.switches)
+            self._doubts[key] = any(likelihood is LearningCertainty.POSSIBLE for likelihood in found)
         return self._doubts[key]
 
     # --- the timeline -------------------------------------------------------------------------------------
@@ -240,7 +240,7 @@ class World:
         if plan.impaired:
             network.impair(plan.impaired)
         network.flows.start(zero_s)
-        for host in plan.asked_hosts:
+        for host in plan.query_recording_hosts:
             network.hosts[host].records_queries = True
         for actions in _group_simultaneous(plan.actions):
             agenda.at(zero_s + actions[0].at_s, partial(self._act, actions))

@@ -14,12 +14,12 @@ from typing import Protocol
 from multicast_harness.engine.model.cables import DatagramType
 from multicast_harness.engine.model.event_queue import Departure
 from multicast_harness.engine.model.hosts import Host
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from multicast_harness.net.protocols.firewall.packet import Direction, State
-from multicast_harness.net.protocols.probes.program import Endpoint, Incoming, Join, Leave, SocketsWanted
+from multicast_harness.net.protocols.probes.program import Endpoint, IncomingDatagram, Join, Leave, SocketSpec
 from multicast_harness.net.wire.membership import Address
 
-LARGEST_PAYLOAD = {4: 65507, 6: 65527}
+MAX_PAYLOAD = {4: 65507, 6: 65527}
 """The maximum UDP payload per IP version (RFC 768, RFC 791 section 3.1, RFC 8200 section 3)."""
 _KNOWN_PATHS = 4096
 
@@ -27,13 +27,13 @@ _KNOWN_PATHS = 4096
 class Owner(Protocol):
     """The program that opened a set of sockets."""
 
-    def receive(self, datagram: Incoming) -> None:
+    def receive(self, datagram: IncomingDatagram) -> None:
         """Handle a received datagram."""
         ...
 
     @property
     def group_beginning(self) -> bytes:
-        """The payload prefix of the datagrams it wants from the group socket (see ``SocketsWanted``)."""
+        """The payload prefix of the datagrams it wants from the group socket (see ``SocketSpec``)."""
         ...
 
     def refused(self, error: int) -> None:
@@ -41,11 +41,11 @@ class Owner(Protocol):
         ...
 
 
-Taker = tuple[Owner, bool]
+Recipient = tuple[Owner, bool]
 """The recipient of a datagram, and whether it receives it on the group socket."""
 
 
-class Takers:
+class Recipients:
     """The recipients of a datagram, indexed by payload prefix.
 
     Most replies sent to a group are meant for only one of its many members.
@@ -53,25 +53,25 @@ class Takers:
 
     __slots__ = ("_by_beginning", "_length")
 
-    def __init__(self, found: Iterable[Taker]) -> None:
+    def __init__(self, found: Iterable[Recipient]) -> None:
         beginnings = [
             (owner.group_beginning if by_group else b"", (owner, by_group)) for owner, by_group in found
         ]
         lengths = {len(beginning) for beginning, _ in beginnings}
         self._length = lengths.pop() if len(lengths) == 1 else 0
-        self._by_beginning: dict[bytes, list[Taker]] = {}
+        self._by_beginning: dict[bytes, list[Recipient]] = {}
         for beginning, taker in beginnings:
             self._by_beginning.setdefault(beginning[: self._length], []).append(taker)
 
     def __bool__(self) -> bool:
         return bool(self._by_beginning)
 
-    def hand(self, payload: bytes, sender: Endpoint, hops: int) -> None:
+    def deliver(self, payload: bytes, sender: Endpoint, hops: int) -> None:
         """Deliver a datagram to the recipients whose prefix matches."""
-        incoming: Incoming | None = None
+        incoming: IncomingDatagram | None = None
         for owner, by_group in self._by_beginning.get(payload[: self._length], ()):
             if incoming is None or incoming.by_group is not by_group:
-                incoming = Incoming(payload=payload, sender=sender, by_group=by_group, hops=hops)
+                incoming = IncomingDatagram(payload=payload, sender=sender, by_group=by_group, hops=hops)
             owner.receive(incoming)
 
 
@@ -94,11 +94,11 @@ class DatagramPath:
     size: int
     version: int = -1
     alone: bool = False
-    takers: Takers | None = None
+    takers: Recipients | None = None
     hosts: tuple[Host, ...] = ()
     changed: dict[str, DatagramType] = field(default_factory=dict)
     """The datagram properties at each host that is reached through a router."""
-    takers_at: dict[str, Takers] = field(default_factory=dict)
+    takers_at: dict[str, Recipients] = field(default_factory=dict)
     rulings: dict[tuple[str, Direction, State | None], bool] = field(default_factory=dict)
 
     def kind_at(self, host: str) -> DatagramType:
@@ -147,7 +147,7 @@ class Sockets:
         self,
         network: DatagramNetwork,
         host: Host,
-        wanted: SocketsWanted,
+        wanted: SocketSpec,
         owner: Owner,
         *,
         port: int,
@@ -165,7 +165,7 @@ class Sockets:
         self._depart = network.depart
         self._let_go = network.send
         self._number = number
-        self._largest = LARGEST_PAYLOAD[wanted.version]
+        self._largest = MAX_PAYLOAD[wanted.version]
         self._paths: dict[tuple[Endpoint, int], DatagramPath] = {}
         self._recent: dict[int, DatagramPath] = {}
         """The last path used for each endpoint, keyed by ``id`` because hashing endpoints is slow."""
@@ -204,9 +204,9 @@ class Sockets:
         """Join or leave a group on the group socket."""
         before = self.filters.get(change.group)
         sources = set(before.sources) if before is not None else set()
-        wanted: SourceFilter | None = EVERY_SOURCE
+        wanted: SourceFilter | None = ANY_SOURCE
         if change.source is None:
-            wanted = EVERY_SOURCE if isinstance(change, Join) else None
+            wanted = ANY_SOURCE if isinstance(change, Join) else None
         else:
             (sources.add if isinstance(change, Join) else sources.discard)(change.source)
             wanted = _of_sources(sources)
@@ -232,7 +232,7 @@ def _of_sources(sources: Iterable[Address]) -> SourceFilter | None:
     return SourceFilter(mode=FilterMode.INCLUDE, sources=found) if found else None
 
 
-def own_takes(sockets: Sockets, to: Address, sender: Endpoint) -> bool:
+def main_socket_matches(sockets: Sockets, to: Address, sender: Endpoint) -> bool:
     """Return whether the main socket's bound and connected addresses match a datagram.
 
     The caller must already have checked the port.

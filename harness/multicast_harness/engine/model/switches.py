@@ -11,14 +11,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 
 from multicast_harness.engine.common.protocol_records import Journal
-from multicast_harness.engine.common.snooping_driver import Plane, SnoopingDriver
-from multicast_harness.engine.model.cables import CableEnd, Crowd, Datagram, DatagramType
-from multicast_harness.engine.model.event_queue import Agenda, Alarm
-from multicast_harness.net.protocols.dialect import Dialect, asks_everybody
+from multicast_harness.engine.common.snooping_driver import ProtocolPlane, SnoopingDriver
+from multicast_harness.engine.model.cables import Datagram, DatagramType, LinkEnd, ReceiverGroup
+from multicast_harness.engine.model.event_queue import Alarm, EventQueue
+from multicast_harness.net.protocols.dialect import Dialect, is_general_query
 from multicast_harness.net.protocols.effects import Send, TableChange
 from multicast_harness.net.protocols.snooping import SnoopingSwitch
 from multicast_harness.net.protocols.snooping_config import Lookup
-from multicast_harness.net.protocols.storm_control import PacketBudget, PortLimit
+from multicast_harness.net.protocols.storm_control import PortLimit, TokenBucket
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.pim import ALL_PIM_ROUTERS_V4, ALL_PIM_ROUTERS_V6, carries_pim
 from multicast_harness.plan.types.impairment import FrameKind
@@ -28,11 +28,11 @@ Changing = Callable[[Dialect, Address | None], None]
 """A callback invoked before forwarding changes for one group, or for the whole family if it is None."""
 _MIN_BATCH_PORTS = 4
 """The minimum number of egress ports for which a frame is delivered in one batch."""
-TowardsHost = Callable[[str, str], CableEnd | None]
+TowardsHost = Callable[[str, str], LinkEnd | None]
 """Returns the link end on which a switch (first argument) sends unicast to a host (second argument)."""
 
 
-def _reaches_routers(plane: Plane, port: str) -> bool:
+def _reaches_routers(plane: ProtocolPlane, port: str) -> bool:
     """Return whether traffic to all PIM routers is sent on a port. In IPv6 it is pruned like any group."""
     dialect = plane.behaviour.dialect
     group = ALL_PIM_ROUTERS_V4 if dialect is Dialect.IGMP else ALL_PIM_ROUTERS_V6
@@ -45,19 +45,19 @@ class Switch(SnoopingDriver):
     records_every_report = False
 
     def __init__(
-        self, plan: PlanSwitch, agenda: Agenda, journal: Journal, changing: Changing, towards: TowardsHost
+        self, plan: PlanSwitch, agenda: EventQueue, journal: Journal, changing: Changing, towards: TowardsHost
     ) -> None:
         super().__init__(plan, journal, Alarm(agenda, self._wake))
-        self.ends: dict[str, CableEnd] = {}
+        self.ends: dict[str, LinkEnd] = {}
         self._agenda = agenda
         self._changing = changing
         self._towards = towards
-        self._budgets: dict[str, PacketBudget] = {}
-        self._crowd: Crowd | None = None
+        self._budgets: dict[str, TokenBucket] = {}
+        self._crowd: ReceiverGroup | None = None
         """The recipients to which the last received query was forwarded."""
         self._crowd_of: tuple[str, int, int] | None = None
-        """The ingress port of that query, its number of recipients, and ``Agenda.changes`` at the time."""
-        self._known_ways: dict[tuple[str, int, int], tuple[CableEnd, ...]] = {}
+        """The ingress port of that query, its recipient count, and ``EventQueue.changes`` at the time."""
+        self._known_ways: dict[tuple[str, int, int], tuple[LinkEnd, ...]] = {}
         """Egress cache keyed by ingress port, group and source. Valid for the change count below."""
         self._ways_since = -1
 
@@ -76,7 +76,7 @@ class Switch(SnoopingDriver):
     def _control_storms(self, limits: tuple[PortLimit, ...]) -> None:
         for dialect in Dialect:
             self._changing(dialect, None)
-        self._budgets = {limit.port: PacketBudget(limit, self._now()) for limit in limits}
+        self._budgets = {limit.port: TokenBucket(limit, self._now()) for limit in limits}
 
     @property
     def controls_storms(self) -> bool:
@@ -92,7 +92,7 @@ class Switch(SnoopingDriver):
         budget = self._budgets.get(port) if FrameKind.MULTICAST in kind.kinds else None
         if budget is None:
             return True
-        taken = [budget.takes(self._agenda.now) for _ in kind.sizes]
+        taken = [budget.try_consume(self._agenda.now) for _ in kind.sizes]
         return all(taken)
 
     def _send(self, sends: Iterable[Send]) -> None:
@@ -120,7 +120,7 @@ class Switch(SnoopingDriver):
             for name, end in self.ends.items():
                 if name != port and (plane is None or _reaches_routers(plane, name)):
                     end.carry(frame)
-        if not asks_everybody(frame):
+        if not is_general_query(frame):
             self._agenda.changes += 1
         sends = self._receive(port, frame, self._agenda.now)
         self._finish(() if self._forward_as_batch(port, frame, sends) else sends)
@@ -132,7 +132,9 @@ class Switch(SnoopingDriver):
         now = (port, len(sends), self._agenda.changes)
         if now != self._crowd_of:
             ends = [self.ends[send.port] for send in sends]
-            self._crowd = Crowd(self._agenda, ends) if all(end.is_sound for end in ends) else None
+            self._crowd = (
+                ReceiverGroup(self._agenda, ends) if all(end.is_unimpaired for end in ends) else None
+            )
             self._crowd_of = now
         if self._crowd is None:
             return False
@@ -140,7 +142,7 @@ class Switch(SnoopingDriver):
         return True
 
     def heeds(self, frame: bytes) -> bool:
-        """Return True. ``Trail`` detects the cases in which a repeated report has no further effect."""
+        """Return True. ``RefreshCache`` detects when a repeated report has no further effect."""
         del frame
         return True
 
@@ -152,7 +154,7 @@ class Switch(SnoopingDriver):
 
     # --- datagrams ----------------------------------------------------------------------------------------
 
-    def exits(self, port: str, group: Address, source: Address) -> Iterator[CableEnd]:
+    def exits(self, port: str, group: Address, source: Address) -> Iterator[LinkEnd]:
         """Yield the egress link ends for a multicast or broadcast datagram received on ``port``."""
         plane = self._planes.get(Dialect.of(group)) if group.is_multicast else None
         for name, end in self.ends.items():
@@ -176,7 +178,7 @@ class Switch(SnoopingDriver):
         for end in self._egress_ends(port, datagram.kind):
             end.carry_data(datagram)
 
-    def _egress_ends(self, port: str, kind: DatagramType) -> tuple[CableEnd, ...]:
+    def _egress_ends(self, port: str, kind: DatagramType) -> tuple[LinkEnd, ...]:
         """Return the egress link ends for such datagrams, cached until the next change."""
         if self._ways_since != self._agenda.changes:
             self._ways_since = self._agenda.changes

@@ -15,22 +15,22 @@ from itertools import count, cycle
 
 from multicast_harness.engine.model.cables import Datagram, DatagramType, StreamDatagram
 from multicast_harness.engine.model.connections import Connections
-from multicast_harness.engine.model.event_queue import Agenda
+from multicast_harness.engine.model.event_queue import EventQueue
 from multicast_harness.engine.model.flows import Flows
 from multicast_harness.engine.model.hosts import Host
 from multicast_harness.engine.model.paths import Reached, packet_sizes
 from multicast_harness.engine.model.sockets import (
-    LARGEST_PAYLOAD,
+    MAX_PAYLOAD,
     DatagramPath,
     Owner,
+    Recipient,
+    Recipients,
     Sockets,
-    Taker,
-    Takers,
     collide,
-    own_takes,
+    main_socket_matches,
 )
 from multicast_harness.net.protocols.firewall.packet import ICMP, ICMPV6, Direction, Packet, State
-from multicast_harness.net.protocols.probes.program import Endpoint, SocketsWanted
+from multicast_harness.net.protocols.probes.program import Endpoint, SocketSpec
 from multicast_harness.net.wire import probe
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.impairment import FrameKind, kinds_of
@@ -64,7 +64,7 @@ class _PortUnreachable(Datagram):
 class Udp:
     """The sockets of all programs, grouped by host."""
 
-    def __init__(self, plan: Plan, agenda: Agenda, hosts: dict[str, Host], flows: Flows) -> None:
+    def __init__(self, plan: Plan, agenda: EventQueue, hosts: dict[str, Host], flows: Flows) -> None:
         self.depart = agenda.depart
         self._hosts = hosts
         self._flows = flows
@@ -91,7 +91,7 @@ class Udp:
 
     # --- sockets ------------------------------------------------------------------------------------------
 
-    def open(self, name: str, wanted: SocketsWanted, owner: Owner) -> Sockets:
+    def open(self, name: str, wanted: SocketSpec, owner: Owner) -> Sockets:
         """Open a program's sockets on a host. Raises OSError in the same cases as the kernel."""
         host = self._hosts[name]
         if wanted.local is not None and self._by_address.get(wanted.local) is not host:
@@ -124,7 +124,7 @@ class Udp:
         }
         if wanted != self._flows.wanted:
             self._flows.wanted = wanted
-            self._flows.look_for_chance()
+            self._flows.update_simulation_modes()
 
     # --- sending ------------------------------------------------------------------------------------------
 
@@ -135,7 +135,7 @@ class Udp:
         to_many = to.address.is_multicast or is_broadcast
         target = self._by_address.get(to.address)
         source = wanted.local or _source(host, to.address)
-        mtu = LARGEST_PAYLOAD[6] + 48 if target is host else host.plan.mtu
+        mtu = MAX_PAYLOAD[6] + 48 if target is host else host.plan.mtu
         addressed = FrameKind.MULTICAST if to_many else FrameKind.UNICAST
         hops = wanted.hops if to_many or wanted.unicast_hops is None else wanted.unicast_hops
         kind = DatagramType(
@@ -155,7 +155,7 @@ class Udp:
         if path.version != self._flows.version:
             self._trace(path)
         if path.takers is not None:
-            path.takers.hand(payload, path.sender, path.kind.hops)
+            path.takers.deliver(payload, path.sender, path.kind.hops)
             return
         sender = self._leaves_by(path)
         for host in path.hosts:
@@ -180,7 +180,7 @@ class Udp:
             return
         found = [self._recipients(host, path.to, path.sender, to_many=path.to_many) for host in path.hosts]
         if path.to_many or all(found):
-            path.takers = Takers(taker for takers in found for taker in takers)
+            path.takers = Recipients(taker for takers in found for taker in takers)
 
     def _reached(self, path: DatagramPath) -> Iterator[Host]:
         paths = self._flows.paths
@@ -224,36 +224,38 @@ class Udp:
             return
         sender = Endpoint(address=kind.source, port=kind.source_port)
         to = Endpoint(address=kind.group, port=kind.port)
-        takers = Takers(self._recipients(host, to, sender, to_many=True))
+        takers = Recipients(self._recipients(host, to, sender, to_many=True))
         if takers:
             stream = self._streams[datagram.stream]
             payload = bytearray(stream.size)
             number = self._wire_numbers[datagram.sender]
             probe.pack_into(payload, stream.number, number, datagram.sequence)
-            takers.hand(bytes(payload), sender, kind.hops)
+            takers.deliver(bytes(payload), sender, kind.hops)
 
     def _arrive(self, host: Host, path: DatagramPath, payload: bytes) -> None:
         if host.is_guarded and not path.stays_here and not self._lets_in(host, path):
             return
         takers = path.takers_at.get(host.name)
         if takers is None:
-            takers = Takers(self._recipients(host, path.to, path.sender, to_many=path.to_many))
+            takers = Recipients(self._recipients(host, path.to, path.sender, to_many=path.to_many))
             path.takers_at[host.name] = takers
         if takers:
-            takers.hand(payload, path.sender, path.kind_at(host.name).hops)
+            takers.deliver(payload, path.sender, path.kind_at(host.name).hops)
         elif not path.to_many:
             self._refuse(host, path)
 
-    def _recipients(self, host: Host, to: Endpoint, sender: Endpoint, *, to_many: bool) -> tuple[Taker, ...]:
+    def _recipients(
+        self, host: Host, to: Endpoint, sender: Endpoint, *, to_many: bool
+    ) -> tuple[Recipient, ...]:
         """Return the recipients of a datagram on a host: one for unicast, otherwise all that match."""
-        found: list[Taker] = []
+        found: list[Recipient] = []
         for sockets in self._open.get(host.name, ()):
             wanted = sockets.wanted
             if wanted.group == to.address and sockets.group_port == to.port:
                 joined = sockets.filters.get(to.address)
                 if not to.address.is_multicast or (joined is not None and joined.passes(sender.address)):
                     found.append((sockets.owner, True))
-            if sockets.port == to.port and own_takes(sockets, to.address, sender):
+            if sockets.port == to.port and main_socket_matches(sockets, to.address, sender):
                 if not to_many:
                     return ((sockets.owner, False),)
                 found.append((sockets.owner, False))
@@ -276,7 +278,7 @@ class Udp:
         key = (host.name, direction, state)
         passes = path.rulings.get(key)
         if passes is None:
-            passes = path.rulings[key] = host.rules_on(
+            passes = path.rulings[key] = host.firewall_accepts(
                 direction, path.kind_at(host.name), path.to.address, state
             )
         if passes and state is not None:

@@ -12,12 +12,12 @@ from ipaddress import IPv4Address
 from random import Random
 
 from multicast_harness.engine.common.protocol_records import Journal
-from multicast_harness.engine.model.cables import CableEnd, Datagram, DatagramType
-from multicast_harness.engine.model.event_queue import Agenda
+from multicast_harness.engine.model.cables import Datagram, DatagramType, LinkEnd
+from multicast_harness.engine.model.event_queue import EventQueue
 from multicast_harness.engine.model.hosts import INTERFACE, Host
 from multicast_harness.engine.model.paths import Paths
 from multicast_harness.engine.model.switches import Changing, Switch
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, Effect, Send
+from multicast_harness.net.protocols.effects import ANY_SOURCE, Effect, Send
 from multicast_harness.net.protocols.host import MembershipHost
 from multicast_harness.net.protocols.host_config import HostConfig
 from multicast_harness.net.wire.membership import Address
@@ -36,7 +36,7 @@ class PortMember:
     delivered to the bridge.
     """
 
-    def __init__(self, host: Host, agenda: Agenda) -> None:
+    def __init__(self, host: Host, agenda: EventQueue) -> None:
         config = HostConfig(address=IPv4Address(0), mac=mac_bytes(host.plan.mac), linux=True)
         self._machine = MembershipHost(config, Random(host.name), port=INTERFACE)  # noqa: S311
         self._host = host
@@ -44,7 +44,7 @@ class PortMember:
 
     def join(self, group: Address) -> None:
         """Send an unsolicited report for the group and schedule its retransmissions."""
-        self._carry_out(self._machine.join(group, self._agenda.now, EVERY_SOURCE))
+        self._carry_out(self._machine.join(group, self._agenda.now, ANY_SOURCE))
 
     def _carry_out(self, effects: Iterable[Effect]) -> None:
         for effect in effects:
@@ -60,7 +60,7 @@ class VxlanSwitch(Switch):
     def __init__(
         self,
         plan: PlanSwitch,
-        agenda: Agenda,
+        agenda: EventQueue,
         journal: Journal,
         changing: Changing,
         paths: Paths,
@@ -144,7 +144,7 @@ class VxlanSwitch(Switch):
             return self._passes_to_many(came_in, goes_out)
         return self.carries(came_in, goes_out, to_many=False)
 
-    def exits(self, port: str, group: Address, source: Address) -> Iterator[CableEnd]:
+    def exits(self, port: str, group: Address, source: Address) -> Iterator[LinkEnd]:
         """Yield the egress link ends for a multicast or broadcast datagram received on ``port``."""
         for end in super().exits(port, group, source):
             if self._passes_to_many(port, end.port):

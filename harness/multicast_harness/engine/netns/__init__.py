@@ -71,7 +71,7 @@ class NetnsBackend:
                 if options.keep is not None and options.keep.scenario.at_rest:
                     lab.rest()
                 else:
-                    lab.walk()
+                    lab.run_timeline()
                 if options.hold and (options.keep is None or options.keep.wanted()):
                     lab.hold()
         except OSError as error:

@@ -1,7 +1,7 @@
 """The lifecycle of a lab: build, settle, execute and record the timeline, and tear down.
 
 Settling is based on observed state. Scenario time 0 is when every port is forwarding, every initial query has
-been sent, and every switch has learned its members (see ``Joining``).
+been sent, and every switch has learned its members (see ``InitialJoins``).
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from importlib import import_module
 from types import TracebackType
 from typing import Self
 
-from multicast_harness.analysis.observations.model import Impaired, Phase
+from multicast_harness.analysis.observations.model import HostDisturbance, Phase
 from multicast_harness.engine.common.base import Emit, Options
-from multicast_harness.engine.common.priority import ahead_of_others
+from multicast_harness.engine.common.priority import raised_priority
 from multicast_harness.engine.common.timeline import Timeline
 from multicast_harness.engine.netns.links.veth_wiring import VethWiring
 from multicast_harness.engine.netns.links.wiring import MakeWiring
@@ -25,9 +25,9 @@ from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.persistent.live_traffic import Deliveries
 from multicast_harness.engine.netns.recording.clock import Clock, to_microseconds
 from multicast_harness.engine.netns.workloads.capture import Capture
-from multicast_harness.engine.netns.workloads.initial_joins import Joining
+from multicast_harness.engine.netns.workloads.initial_joins import InitialJoins
 from multicast_harness.engine.netns.workloads.probes import Probes
-from multicast_harness.engine.netns.workloads.query_sniffers import QueryEars
+from multicast_harness.engine.netns.workloads.query_sniffers import QuerySniffers
 from multicast_harness.engine.netns.workloads.traffic import Traffic
 from multicast_harness.errors import HarnessError
 from multicast_harness.net.sockets.loop import Loop
@@ -47,7 +47,7 @@ _LATE_SCENARIO_S = 0.5
 
 
 class Lab:
-    """A running plan. ``walk`` can be interrupted at any time, and ``close`` is safe in any state."""
+    """A running plan. ``run_timeline`` can be interrupted at any time, and ``close`` is safe in any state."""
 
     def __init__(self, plan: Plan, options: Options, emit: Emit, wiring: MakeWiring = VethWiring) -> None:
         self._plan = plan
@@ -68,9 +68,9 @@ class Lab:
         self._traffic = Traffic(
             plan, self._loop, self._clock, sink, devices.enter_host, devices.change_membership
         )
-        self._joining = Joining(plan, devices, self._traffic, self._loop, self._clock, emit)
+        self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
         self._tools = Probes(plan, self._loop, self._clock, emit, devices)
-        self._ears = QueryEars(plan, self._loop, self._clock, emit, devices.enter_host)
+        self._ears = QuerySniffers(plan, self._loop, self._clock, emit, devices.enter_host)
         self._timeline = Timeline(plan, self._devices, self._traffic, emit)
 
     def __enter__(self) -> Self:
@@ -111,7 +111,7 @@ class Lab:
     def settle(self) -> None:
         """Start all devices, join the groups, wait until the switches learn them, and start the clock."""
         self._phase("settle")
-        self._stack.enter_context(ahead_of_others(self._devices.programs()))
+        self._stack.enter_context(raised_priority(self._devices.programs()))
         began_s = self._loop.now()
         carriers = self._plan.carriers
         if carriers:  # the overlay must exist before any querier starts on it
@@ -119,7 +119,9 @@ class Lab:
             self._joining.join_vxlans()
         self._devices.start(frozenset(switch.name for switch in self._plan.switches) - carriers)
         self._devices.announce_over_vxlans()
-        self._loop.wait_for(self._devices.queriers_heard, _SETTLE_LIMIT_S, self._devices.unheard)
+        self._loop.wait_for(
+            self._devices.queriers_settled, _SETTLE_LIMIT_S, self._devices.describe_pending_queriers
+        )
         # Let the first queries propagate before any join, so that the set of responders is deterministic.
         while self._loop.poll(_QUIET_S):
             pass
@@ -134,7 +136,7 @@ class Lab:
         late_s = self._loop.now() - began_s - explained_s
         self._loop.worst_late_s = max(self._loop.worst_late_s, late_s)
 
-    def walk(self) -> None:
+    def run_timeline(self) -> None:
         """Run the traffic and the timeline until the end of the scenario."""
         self._phase("run")
         # Drops before the start are harmless, because the switches have learned every member. Lateness since
@@ -162,13 +164,13 @@ class Lab:
         """Keep the lab running and serve its users until one of them interrupts it."""
         self._flush()
         if (keep := self._options.keep) is not None:
-            from multicast_harness.engine.netns.persistent.daemon import HeldLab  # noqa: PLC0415  see build
+            from multicast_harness.engine.netns.persistent.daemon import LabDaemon  # noqa: PLC0415  see build
 
             parts = self._devices, self._traffic, self._deliveries, self._loop, self._clock
-            held = HeldLab(keep, self._plan, *parts, self._emit)
+            held = LabDaemon(keep, self._plan, *parts, self._emit)
             self._stack.callback(held.close)
             held.open()
-        self._phase("hold", self._devices.doors())
+        self._phase("hold", self._devices.nsenter_commands())
         self._loop.run_until(float("inf"))
 
     def close(self) -> None:
@@ -211,11 +213,13 @@ class Lab:
         drops = self._dropped()
         if drops > self._backlog_drops:
             lost, self._backlog_drops = drops - self._backlog_drops, drops
-            self._emit(Impaired(at_s=self._clock.now(), what="backlog", count=lost))
+            self._emit(HostDisturbance(at_s=self._clock.now(), what="backlog", count=lost))
         if self._loop.worst_late_s > min(_LATE_REAL_S, _LATE_SCENARIO_S / self._clock.speed):
             late_s, self._loop.worst_late_s = self._loop.worst_late_s, 0.0
             self._emit(
-                Impaired(at_s=self._clock.now(), what="late", late_s=round(late_s * self._clock.speed, 3))
+                HostDisturbance(
+                    at_s=self._clock.now(), what="late", late_s=round(late_s * self._clock.speed, 3)
+                )
             )
 
     def _dropped(self) -> int:

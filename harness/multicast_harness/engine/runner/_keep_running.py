@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness.engine.common.base import Keep
+from multicast_harness.engine.common.base import PersistentLabSettings
 from multicast_harness.engine.control import addresses
 from multicast_harness.engine.runner._detach import outlive_parent
 from multicast_harness.engine.runner._request import RunRequest
@@ -16,7 +16,7 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import load
 
 
-def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> Keep | None:
+def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> PersistentLabSettings | None:
     """Return the settings for keeping a lab after its run. ``outcome`` is called to get the run's result.
 
     Return None if the scenario file no longer matches the plan, because further steps could not be
@@ -42,7 +42,7 @@ def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> Keep | None:
         return True
 
     name, address = addresses.claim(name_of(plan))
-    return Keep(name=name, address=address, scenario=scenario, wanted=is_wanted)
+    return PersistentLabSettings(name=name, address=address, scenario=scenario, wanted=is_wanted)
 
 
 def name_of(plan: Plan) -> str:

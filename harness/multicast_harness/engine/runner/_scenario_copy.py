@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from multicast_harness._secrets import HIDDEN, redact
-from multicast_harness.scenario.source.decoding import as_typed, decode
+from multicast_harness.scenario.source.decoding import decode, normalise_pasted_text
 
 if TYPE_CHECKING:
     import yaml
@@ -31,7 +31,7 @@ def scenario_copy(file: Path) -> bytes:
     A scenario that embeds no cluster configuration is copied byte for byte.
     """
     original = file.read_bytes()
-    text = as_typed(decode(original, "replace").replace("\r\n", "\n"))
+    text = normalise_pasted_text(decode(original, "replace").replace("\r\n", "\n"))
     if _MAY_EMBED.search(text) is None:
         return original
     import yaml  # noqa: PLC0415  most labs start without it

@@ -75,7 +75,7 @@ def create(name: str) -> Backend:
     return factory(kernel) if kernel else factory()
 
 
-def first_able(names: Iterable[str] = (DEFAULT, "virtual")) -> str:
+def first_available(names: Iterable[str] = (DEFAULT, "virtual")) -> str:
     """Return the first of the named backends that can run on this host.
 
     Raises HostError, with the suggested fixes for all of them, if none can.

@@ -9,7 +9,7 @@ from __future__ import annotations
 from multicast_harness.analysis.observations.model import Record
 from multicast_harness.analysis.observations.record import read
 from multicast_harness.engine.runner.backends import create
-from multicast_harness.engine.runner.events import Finished, Listen, ignore
+from multicast_harness.engine.runner.events import Finished, Listener, ignore
 from multicast_harness.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.pool import Pool
@@ -25,7 +25,7 @@ class Runs:
     Use it as a context manager. On exit it cancels all runs and reaps their processes.
     """
 
-    def __init__(self, *, jobs: int | None = None, listen: Listen = ignore) -> None:
+    def __init__(self, *, jobs: int | None = None, listen: Listener = ignore) -> None:
         self._jobs = jobs
         self._listen = listen
         self._pool: Pool | None = None

@@ -22,7 +22,7 @@ class Queued:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Entered:
+class PhaseEntered:
     """A run entered a phase: first "start", then the phases of the ``Phase`` records.
 
     ``folder`` is the directory that receives the run's records. It is set only for the "start" phase.
@@ -44,7 +44,7 @@ class Progress:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Held:
+class LabLeftRunning:
     """The scenario has ended and been evaluated, and the lab is left running.
 
     ``doors`` contains instructions for entering the lab. ``lab`` is the name by which commands address it, or
@@ -65,8 +65,8 @@ class Finished:
     outcome: Outcome
 
 
-Event = Queued | Entered | Progress | Held | Finished
-Listen = Callable[[Event], None]
+Event = Queued | PhaseEntered | Progress | LabLeftRunning | Finished
+Listener = Callable[[Event], None]
 
 
 def ignore(event: Event) -> None:

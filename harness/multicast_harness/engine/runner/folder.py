@@ -16,7 +16,7 @@ from pathlib import Path
 from multicast_harness.engine.runner import plan_file
 from multicast_harness.engine.runner._locks import try_lock
 from multicast_harness.engine.runner._paths import relative_path
-from multicast_harness.errors import HostError, Problem, ScenarioError, unwritten
+from multicast_harness.errors import HostError, Problem, ScenarioError, write_error
 from multicast_harness.plan.types.model import Plan
 
 DEFAULT_PARENT = Path(".harness")
@@ -77,7 +77,7 @@ def check_folder(path: Path) -> None:
             raise ScenarioError((Problem(file=path, line=1, column=1, message=message),))
 
 
-def is_held(path: Path) -> bool:
+def is_locked(path: Path) -> bool:
     """Return whether a run in progress has locked the folder."""
     lock = try_lock(path)
     if lock is None:
@@ -118,7 +118,7 @@ def claim(parent: Path, name: str, origin: str = "") -> RunFolder:
             if lock is not None:
                 return RunFolder(path=path, lock=lock, origin=origin)
     except OSError as error:
-        raise unwritten(f"the run folder {parent}/{name}", error) from error
+        raise write_error(f"the run folder {parent}/{name}", error) from error
     raise HostError(
         f"cannot create a run folder: the name {name} is already used by {_ATTEMPTS} other runs",
         "use --folder DIR",

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness.engine.common.base import Backend, Refusal
+from multicast_harness.engine.common.base import Backend, UnsupportedSetting
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario import source
@@ -18,7 +18,7 @@ from multicast_harness.scenario.values import split_vlan
 _SECTIONS = ("switches", "bridges", "routers", "nodes")
 
 
-def refuse(plan: Plan, backend: Backend) -> None:
+def check_supported(plan: Plan, backend: Backend) -> None:
     """Raise ScenarioError, with source locations, if the backend does not support the plan."""
     refusals = backend.refusals(plan)
     if refusals:
@@ -30,7 +30,7 @@ def problem(plan: Plan, refusal: str) -> Problem:
     tree = source.read(plan.file)
     written = (_at(tree, "variants", plan.variant), tree)
     places = [_at(part, "speed") for part in written]
-    if isinstance(refusal, Refusal) and refusal.setting:
+    if isinstance(refusal, UnsupportedSetting) and refusal.setting:
         found = (place for part in written for place in _settings(part, refusal))
         places = [*(place for place in found if _has_duration(place, refusal.value_s)), *places]
     for place in places:
@@ -39,7 +39,7 @@ def problem(plan: Plan, refusal: str) -> Problem:
     return Problem(file=plan.file, line=1, column=1, message=str(refusal))
 
 
-def _settings(part: source.Node | None, refusal: Refusal) -> Iterator[source.Node | None]:
+def _settings(part: source.Node | None, refusal: UnsupportedSetting) -> Iterator[source.Node | None]:
     """Yield the nodes that may define the setting.
 
     These are under the device's name, under the name of its counted group, or in a ``set`` step of the

@@ -11,28 +11,28 @@ import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from multicast_harness.engine.common.priority import may_go_first
+from multicast_harness.engine.common.priority import can_raise_priority
 from multicast_harness.net.sockets import _platform
 from multicast_harness.plan.types.model import Cast, Plan
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 LABS_PER_CORE = 12
 """Maximum number of concurrent labs per core, regardless of the measured load."""
-LABS_PER_CORE_AHEAD = 20
+LABS_PER_CORE_WITH_PRIORITY = 20
 """The limit if labs have scheduling priority, so that building or evaluating one lab delays no other."""
 BUSY_SHARE = 0.75
 """No further lab starts while the cores are busier than this."""
 WINDOW_S = 0.05
 """The shortest interval over which the kernel's counters (10 ms ticks) give a usable load figure."""
-ALONE_HOSTS = 100
-ALONE_DELIVERIES_A_SECOND = 50_000.0
-HOSTS_A_PLACE = 16
-DELIVERIES_A_PLACE = 8_000.0
-MESSAGES_A_PLACE = 500.0
+EXCLUSIVE_HOSTS = 100
+EXCLUSIVE_DELIVERIES_PER_SECOND = 50_000.0
+HOSTS_PER_SLOT = 16
+DELIVERIES_PER_SLOT = 8_000.0
+MESSAGES_PER_SLOT = 500.0
 """Ring messages per second per slot. A program handles each at both ends, and the token adds further load."""
-EFFORT = {"mininet": 4}
+COST_FACTORS = {"mininet": 4}
 """Cost factors for backends whose labs are CPU-intensive to build. They take more slots and more time."""
-QUICKER = {"model": 20}
+SPEEDUP_FACTORS = {"model": 20}
 """Speed-up factors for backends that build no lab, measured on the bundled scenarios."""
 
 
@@ -90,12 +90,12 @@ def cores() -> int:
     return _platform.cores()
 
 
-def places() -> int:
+def slot_count() -> int:
     """Return how many small labs may run at once on this host."""
-    return (LABS_PER_CORE_AHEAD if may_go_first() else LABS_PER_CORE) * cores()
+    return (LABS_PER_CORE_WITH_PRIORITY if can_raise_priority() else LABS_PER_CORE) * cores()
 
 
-def deliveries_a_second(plan: Plan) -> float:
+def deliveries_per_second(plan: Plan) -> float:
     """Return the maximum number of datagrams that the plan's streams deliver to hosts per real second."""
     total = 0.0
     for stream in plan.streams:
@@ -105,7 +105,7 @@ def deliveries_a_second(plan: Plan) -> float:
     return total
 
 
-def messages_a_second(plan: Plan) -> float:
+def messages_per_second(plan: Plan) -> float:
     """Return the number of messages that the nodes of the plan's rings receive per real second."""
     rings = (tool for tool in plan.tools if isinstance(tool, PlanCorosync))
     return sum(len(ring.hosts) * (len(ring.hosts) - 1) * plan.speed / ring.period_s for ring in rings)
@@ -113,17 +113,19 @@ def messages_a_second(plan: Plan) -> float:
 
 def weight(plan: Plan, backend: str = "") -> int:
     """Return the number of pool slots that a lab occupies. A small lab occupies one."""
-    by_hosts = math.ceil(len(plan.hosts) / HOSTS_A_PLACE)
-    by_traffic = deliveries_a_second(plan) / DELIVERIES_A_PLACE + messages_a_second(plan) / MESSAGES_A_PLACE
-    return max(1, by_hosts, math.ceil(by_traffic)) * EFFORT.get(backend, 1)
+    by_hosts = math.ceil(len(plan.hosts) / HOSTS_PER_SLOT)
+    by_traffic = (
+        deliveries_per_second(plan) / DELIVERIES_PER_SLOT + messages_per_second(plan) / MESSAGES_PER_SLOT
+    )
+    return max(1, by_hosts, math.ceil(by_traffic)) * COST_FACTORS.get(backend, 1)
 
 
-def wants_to_be_alone(plan: Plan) -> bool:
+def needs_exclusive_run(plan: Plan) -> bool:
     """Return whether a lab is so large that concurrent labs would delay it."""
-    return len(plan.hosts) >= ALONE_HOSTS or deliveries_a_second(plan) > ALONE_DELIVERIES_A_SECOND
+    return len(plan.hosts) >= EXCLUSIVE_HOSTS or deliveries_per_second(plan) > EXCLUSIVE_DELIVERIES_PER_SECOND
 
 
 def expected_real_s(plan: Plan, backend: str = "") -> float:
     """Estimate the wall-clock duration of a lab, including its build time (measured at 2 ms per host)."""
     in_lab_s = plan.duration_s / plan.speed + 0.1 + 0.002 * len(plan.hosts)
-    return in_lab_s / QUICKER.get(backend, 1)
+    return in_lab_s / SPEEDUP_FACTORS.get(backend, 1)

@@ -1,4 +1,4 @@
-"""Persistent labs, either built for interactive use (``begin``) or left running after a run (``of_run``)."""
+"""Persistent labs, either built for interactive use or left running after a run."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness.analysis.observations.model import Phase, Record
-from multicast_harness.engine.common.base import Backend, Keep, Options
+from multicast_harness.engine.common.base import Backend, Options, PersistentLabSettings
 from multicast_harness.engine.control import addresses
 from multicast_harness.engine.runner import backends
 from multicast_harness.engine.runner._keep_running import name_of as name_of  # noqa: PLC0414  re-exported
 from multicast_harness.engine.runner._keep_running import of_run as of_run  # noqa: PLC0414  re-exported
-from multicast_harness.engine.runner.events import Entered, Finished, Held, Listen
-from multicast_harness.engine.runner.limit_locations import refuse
+from multicast_harness.engine.runner.events import Finished, LabLeftRunning, Listener, PhaseEntered
+from multicast_harness.engine.runner.limit_locations import check_supported
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.pool import GRACE_A_HOST_S, GRACE_S
+from multicast_harness.engine.runner.pool import GRACE_PER_HOST_S, GRACE_S
 from multicast_harness.engine.runner.recorder import HOLD_PHASE
 from multicast_harness.engine.runner.workers import Lab, Worker, check_host, outlive_parent
 from multicast_harness.errors import HarnessError, LabError
@@ -42,7 +42,7 @@ class LabRequest:
     attached: bool = False
 
 
-class Standing:
+class RunningLab:
     """A running persistent lab, with its name, its worker process and the file descriptor of its log."""
 
     def __init__(self, name: str, worker: Worker, log: int) -> None:
@@ -65,19 +65,19 @@ class Standing:
             raise outcomes[0].error
 
 
-def begin(request: LabRequest, listen: Listen) -> Standing:
+def start_lab(request: LabRequest, listen: Listener) -> RunningLab:
     """Build a lab and return once it is ready for use.
 
     Raises HarnessError if the lab cannot be built, or KeyboardInterrupt. In both cases nothing is left
     behind.
     """
     plan, backend = request.plan, backends.create(request.backend)
-    refuse(plan, backend)
+    check_supported(plan, backend)
     check_host()
     backend.check_host()
     backend.check_tools(plan)
     name, address = addresses.claim(request.name, exactly=request.named)
-    keep = Keep(name=name, address=address, scenario=request.scenario)
+    keep = PersistentLabSettings(name=name, address=address, scenario=request.scenario)
     backends.preload(request.backend)
     log = memfd_create("mcast-lab")
     try:
@@ -88,24 +88,24 @@ def begin(request: LabRequest, listen: Listen) -> Standing:
     except BaseException:
         os.close(log)
         raise
-    return Standing(name, worker, log)
+    return RunningLab(name, worker, log)
 
 
-def _lab(plan: Plan, backend: Backend, keep: Keep, *, attached: bool) -> Lab:
+def _lab(plan: Plan, backend: Backend, keep: PersistentLabSettings, *, attached: bool) -> Lab:
     """Return the main function of the lab process, which reports its phases, readiness and outcome."""
 
-    def run(tell: Listen) -> None:
+    def run(tell: Listener) -> None:
         outcome = Outcome(plan=plan, backend=backend.name)
 
         def emit(record: Record) -> None:
             if not isinstance(record, Phase):
                 return
             if record.name != HOLD_PHASE:
-                tell(Entered(key=keep.name, phase=record.name, real_s=record.real_s))
+                tell(PhaseEntered(key=keep.name, phase=record.name, real_s=record.real_s))
                 return
             if not attached:
                 outlive_parent()
-            tell(Held(key=keep.name, doors=record.detail, outcome=outcome, lab=keep.name))
+            tell(LabLeftRunning(key=keep.name, doors=record.detail, outcome=outcome, lab=keep.name))
 
         try:
             backend.run(plan, Options(folder=Path(), hold=True, keep=keep), emit)
@@ -118,8 +118,8 @@ def _lab(plan: Plan, backend: Backend, keep: Keep, *, attached: bool) -> Lab:
     return run
 
 
-def _wait_until_ready(worker: Worker, plan: Plan, listen: Listen, log: int) -> None:
-    end_s = time.monotonic() + GRACE_S + GRACE_A_HOST_S * len(plan.hosts)
+def _wait_until_ready(worker: Worker, plan: Plan, listen: Listener, log: int) -> None:
+    end_s = time.monotonic() + GRACE_S + GRACE_PER_HOST_S * len(plan.hosts)
     poll = select.poll()
     poll.register(worker.pipe, select.POLLIN)
     poll.register(worker.pidfd, select.POLLIN)
@@ -137,7 +137,7 @@ def _wait_until_ready(worker: Worker, plan: Plan, listen: Listen, log: int) -> N
         has_ended = worker.has_ended()
         for event in worker.events():
             listen(event)
-            if isinstance(event, Held) and not interrupted:
+            if isinstance(event, LabLeftRunning) and not interrupted:
                 return
             if isinstance(event, Finished):
                 error = error or event.outcome.error

@@ -19,10 +19,10 @@ from typing import Any
 
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.plan.serialize.keys import from_keys, to_keys
-from multicast_harness.plan.serialize.tool_keys import COMMON_CLASS, with_own_class
+from multicast_harness.plan.serialize.tool_keys import COMMON_CLASS, to_specific_tool_record
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import PlanTool
-from multicast_harness.plan.workloads.tool_kinds import PLANNED_AS
+from multicast_harness.plan.workloads.tool_kinds import PLAN_CLASSES
 
 _TEXT_TYPES: dict[str, Any] = {
     "IPv4Address": IPv4Address,
@@ -103,7 +103,7 @@ def _decode(value: Any) -> Any:
     if not isinstance(value, dict):
         return value
     if value["is"] == COMMON_CLASS:
-        value = with_own_class(value)
+        value = to_specific_tool_record(value)
     kind: str = value["is"]
     if kind in _TEXT_TYPES:
         return _TEXT_TYPES[kind](value["text"])
@@ -117,7 +117,7 @@ def _decode(value: Any) -> Any:
 
 def classes() -> dict[str, type]:
     """Return every dataclass and enum that a Plan can contain, by name. The first call takes about 20 ms."""
-    return _classes(*PLANNED_AS.values())
+    return _classes(*PLAN_CLASSES.values())
 
 
 @cache

@@ -12,24 +12,32 @@ import time
 from dataclasses import dataclass, replace
 from functools import partial
 
-from multicast_harness.engine.common.priority import may_go_first
+from multicast_harness.engine.common.priority import can_raise_priority
 from multicast_harness.engine.runner import load
 from multicast_harness.engine.runner.backends import create
-from multicast_harness.engine.runner.events import Entered, Event, Finished, Held, Listen, Queued, ignore
+from multicast_harness.engine.runner.events import (
+    Event,
+    Finished,
+    LabLeftRunning,
+    Listener,
+    PhaseEntered,
+    Queued,
+    ignore,
+)
 from multicast_harness.engine.runner.folder import RunFolder
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.recorder import HOLD_PHASE
-from multicast_harness.engine.runner.retry import again_if_spoilt, remark
-from multicast_harness.engine.runner.session import JUDGE_PHASE, RunRequest, admit, preload
+from multicast_harness.engine.runner.retry import plan_retry, remark
+from multicast_harness.engine.runner.session import JUDGE_PHASE, RunRequest, preload, prepare_run
 from multicast_harness.engine.runner.workers import Worker, check_host, lab_of
 from multicast_harness.errors import HarnessError, HostError, LabError
-from multicast_harness.net.sockets.termination_signals import signals_held
+from multicast_harness.net.sockets.termination_signals import signals_blocked
 
 GRACE_S = 60.0
 """Time allowed for building and tearing down a lab, in addition to the scenario's duration."""
-GRACE_A_HOST_S = 0.1
+GRACE_PER_HOST_S = 0.1
 """Additional time allowed per host (measured at 2 ms on an idle host)."""
-JUDGING_S = 600.0
+EVALUATION_TIMEOUT_S = 600.0
 """Time allowed for evaluation and comparison, which can be many times slower on a busy host."""
 TEAR_DOWN_LIMIT_S = 15.0
 """How long an interrupted lab may take to tear down before its process is killed."""
@@ -74,15 +82,15 @@ class Pool:
     Use the pool as a context manager. On exit it cancels all runs and reaps their processes.
     """
 
-    def __init__(self, *, jobs: int | None = None, listen: Listen = ignore, repeats: bool = True) -> None:
+    def __init__(self, *, jobs: int | None = None, listen: Listener = ignore, repeats: bool = True) -> None:
         self._repeats = repeats
-        self._places = jobs or load.places()
+        self._places = jobs or load.slot_count()
         self._listen = listen
         self._queue: list[_Job] = []
         self._running: dict[str, _Running] = {}
         self._finished: dict[str, Outcome] = {}
         self._selector = selectors.DefaultSelector()
-        self._load = load.CpuLoad(labs=self._labs if may_go_first() else None)
+        self._load = load.CpuLoad(labs=self._labs if can_raise_priority() else None)
         self._host_errors: dict[str, HostError | None] = {}
         self._closing = False
         self._left = ""
@@ -106,11 +114,11 @@ class Pool:
 
     def wait(self, key: str) -> Outcome:
         """Process events until the run has ended, and return its outcome. May be called repeatedly."""
-        while (outcome := self.look(key, _IDLE_POLL_S)) is None:
+        while (outcome := self.poll(key, _IDLE_POLL_S)) is None:
             pass
         return outcome
 
-    def look(self, key: str, timeout_s: float) -> Outcome | None:
+    def poll(self, key: str, timeout_s: float) -> Outcome | None:
         """Process events once, waiting up to ``timeout_s``. Return the outcome if the run has ended."""
         if key not in self._finished:
             if key not in self._running and all(job.key != key for job in self._queue):
@@ -161,11 +169,11 @@ class Pool:
         if computes and not (request.hold or request.hold_failed):  # persistent labs use the file's speed
             request = replace(request, plan=replace(request.plan, speed=1.0))
         plan = request.plan
-        weight = load.places() // load.cores() if computes else load.weight(plan, request.backend)
+        weight = load.slot_count() // load.cores() if computes else load.weight(plan, request.backend)
         job = _Job(
             key=key,
             request=request,
-            alone=not computes and (alone or load.wants_to_be_alone(plan)),
+            alone=not computes and (alone or load.needs_exclusive_run(plan)),
             computes=computes,
             weight=min(weight, self._places),
             expected_s=load.expected_real_s(plan),
@@ -182,7 +190,7 @@ class Pool:
             job = next((job for job in together if job.key == urgent), (together or self._queue)[0])
             if not self._has_capacity(job):
                 return
-            with signals_held():  # an interrupt must find each run either queued or running
+            with signals_blocked():  # an interrupt must find each run either queued or running
                 self._queue.remove(job)
                 self._start(job)
 
@@ -214,7 +222,7 @@ class Pool:
         request = job.request
         try:
             backend = create(request.backend)
-            folder = admit(request, backend, partial(self._check_host, request.backend))
+            folder = prepare_run(request, backend, partial(self._check_host, request.backend))
         except HarnessError as error:
             self._finish(job, Outcome(plan=request.plan, backend=request.backend, error=error))
             return
@@ -232,7 +240,7 @@ class Pool:
         self._selector.register(worker.pipe, selectors.EVENT_READ, running)
         self._selector.register(worker.pidfd, selectors.EVENT_READ, running)
         self._load.mark()
-        self._listen(Entered(key=job.key, phase="start", real_s=0.0, folder=folder.path))
+        self._listen(PhaseEntered(key=job.key, phase="start", real_s=0.0, folder=folder.path))
 
     def _check_host(self, name: str) -> None:
         """Raise HostError if the backend cannot run on this host. The result is cached per backend."""
@@ -254,7 +262,7 @@ class Pool:
         timeout_s = min(_POLL_S, timeout_s) if self._queue else timeout_s
         ready = {key.data.job.key: key.data for key, _ in self._selector.select(timeout_s)}
         for running in ready.values():
-            with signals_held():
+            with signals_blocked():
                 self._read(running)
                 if running.job.key in self._running and running.worker.has_ended():
                     self._read(running)
@@ -268,14 +276,14 @@ class Pool:
             if isinstance(event, Finished):
                 running.outcome = event.outcome
                 continue
-            if isinstance(event, Entered):
+            if isinstance(event, PhaseEntered):
                 running.phase = event.phase
-            if isinstance(event, Held) and running.job.request.hold_failed:
+            if isinstance(event, LabLeftRunning) and running.job.request.hold_failed:
                 self._leave_running(running, event)
                 return
             self._listen(event)
 
-    def _leave_running(self, running: _Running, event: Held) -> None:
+    def _leave_running(self, running: _Running, event: LabLeftRunning) -> None:
         """Leave the first failed lab running. Later ones are stopped so as not to obstruct other runs."""
         if self._left or not event.lab:
             self._interrupt(running, "")
@@ -319,12 +327,12 @@ class Pool:
             if now_s - running.interrupted_s > TEAR_DOWN_LIMIT_S:
                 running.worker.kill()
             return
-        grace_s = GRACE_S + GRACE_A_HOST_S * len(plan.hosts)
-        limit_s = plan.duration_s / plan.speed + grace_s * load.EFFORT.get(
+        grace_s = GRACE_S + GRACE_PER_HOST_S * len(plan.hosts)
+        limit_s = plan.duration_s / plan.speed + grace_s * load.COST_FACTORS.get(
             running.job.request.backend.partition(":")[0], 1
         )
         if running.phase == JUDGE_PHASE:
-            limit_s += JUDGING_S
+            limit_s += EVALUATION_TIMEOUT_S
         if running.job.computes:
             limit_s += plan.duration_s * len(plan.hosts)
         held = running.phase == HOLD_PHASE
@@ -346,7 +354,7 @@ class Pool:
     def _finish_or_retry(self, job: _Job, outcome: Outcome) -> None:
         """Finish a run with this outcome, or queue a retry if host load invalidated it."""
         again = self._repeats and not self._closing
-        request = again_if_spoilt(job.request, outcome, job.spoilt) if again else None
+        request = plan_retry(job.request, outcome, job.spoilt) if again else None
         if request is not None:
             self._enqueue(job.key, request, alone=True, spoilt=(*job.spoilt, outcome))
             return

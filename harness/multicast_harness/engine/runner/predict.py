@@ -13,10 +13,10 @@ from pathlib import Path
 from multicast_harness.analysis.observations.model import Record
 from multicast_harness.engine.common.base import Options
 from multicast_harness.engine.runner.backends import MODEL, create
-from multicast_harness.engine.runner.events import Listen, ignore
-from multicast_harness.engine.runner.limit_locations import refuse
+from multicast_harness.engine.runner.events import Listener, ignore
+from multicast_harness.engine.runner.limit_locations import check_supported
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.recorder import Memory, Watch
+from multicast_harness.engine.runner.recorder import MemoryStore, RunMonitor
 from multicast_harness.errors import HarnessError
 from multicast_harness.plan.types.model import Plan
 
@@ -32,7 +32,7 @@ class Prediction:
     records: tuple[Record, ...]
 
 
-def predict(plan: Plan, *, backend: str = MODEL, listen: Listen = ignore, key: str = "") -> Prediction:
+def predict(plan: Plan, *, backend: str = MODEL, listen: Listener = ignore, key: str = "") -> Prediction:
     """Run a plan in virtual time and evaluate it.
 
     Errors and KeyboardInterrupt are reported in the outcome. ``backend`` may name any simulated backend.
@@ -43,12 +43,12 @@ def predict(plan: Plan, *, backend: str = MODEL, listen: Listen = ignore, key: s
     if not chosen.virtual:
         raise ValueError(f"backend {backend} builds a lab and cannot be used for predictions")
     try:
-        refuse(plan, chosen)
+        check_supported(plan, chosen)
     except HarnessError as error:
         refused = Outcome(plan=plan, backend=chosen.name, virtual=True, error=error)
         return Prediction(outcome=refused, records=())
-    memory = Memory()
-    watch = Watch(
+    memory = MemoryStore()
+    watch = RunMonitor(
         plan, chosen, memory, lambda: memory.records, listen=listen, key=key, folder=None, began_s=began_s
     )
     broke = watch.run(Options(folder=Path()))

@@ -1,6 +1,6 @@
 """Collect a backend's records for evaluation and report the progress of the run.
 
-Records are stored in a file (``Recorder``) or in ``Memory``. Records that arrive after the end of the
+Records are stored in a file (``Recorder``) or in ``MemoryStore``. Records that arrive after the end of the
 scenario, from a lab that is left running or from teardown, are discarded because the run has already been
 evaluated. This module builds no labs, contains no verdict logic and prints nothing.
 """
@@ -17,15 +17,22 @@ from pathlib import Path
 from typing import Protocol
 
 import multicast_harness
-from multicast_harness.analysis.observations.model import Ended, Impaired, Phase, Record, Remark, Started
+from multicast_harness.analysis.observations.model import (
+    Ended,
+    HostDisturbance,
+    Phase,
+    Record,
+    Remark,
+    Started,
+)
 from multicast_harness.analysis.verdicts.judge import Verdict, judge, overall
-from multicast_harness.engine.common.base import Backend, Options, is_timeless
-from multicast_harness.engine.runner.events import Entered, Held, Listen, Progress
+from multicast_harness.engine.common.base import Backend, Options, is_cpu_bound
+from multicast_harness.engine.runner.events import LabLeftRunning, Listener, PhaseEntered, Progress
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.errors import HarnessError, HostError
 from multicast_harness.plan.serialize.text import digest
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.source.duration import taken
+from multicast_harness.scenario.source.duration import format_elapsed
 
 HOLD_PHASE = "hold"
 """The phase in which a lab is left running after its scenario.
@@ -35,7 +42,7 @@ The record's detail explains how to enter it.
 _PROGRESS_EVERY_S = 0.2
 
 
-class Keeper(Protocol):
+class RecordStore(Protocol):
     """Storage for the records of a run."""
 
     def write(self, record: Record) -> None:
@@ -47,7 +54,7 @@ class Keeper(Protocol):
         ...
 
 
-class Memory:
+class MemoryStore:
     """Stores records in a list."""
 
     def __init__(self) -> None:
@@ -58,7 +65,7 @@ class Memory:
         """Do nothing, because records are not buffered."""
 
 
-class Watch:
+class RunMonitor:
     """Stores the records of one run, reports its progress to a listener, and evaluates it at the end.
 
     ``kept`` returns all records so far. ``began_s`` is the start time of the run, from ``time.monotonic``.
@@ -68,10 +75,10 @@ class Watch:
         self,
         plan: Plan,
         backend: Backend,
-        keeper: Keeper,
+        keeper: RecordStore,
         kept: Callable[[], Iterable[Record]],
         *,
-        listen: Listen,
+        listen: Listener,
         key: str,
         folder: Path | None,
         began_s: float,
@@ -89,7 +96,7 @@ class Watch:
         self._status = ""
         self._lab = ""
         self._real_s = 0.0
-        self._impaired: list[Impaired] = []
+        self._impaired: list[HostDisturbance] = []
         self._remarks: list[str] = []
 
     def run(self, options: Options) -> HarnessError | None:
@@ -110,7 +117,7 @@ class Watch:
     def emit(self, record: Record) -> None:
         """Handle one record from the backend."""
         if isinstance(record, Phase):
-            self._listen(Entered(key=self._key, phase=record.name, real_s=record.real_s))
+            self._listen(PhaseEntered(key=self._key, phase=record.name, real_s=record.real_s))
             if record.name == HOLD_PHASE:
                 self._hold(record)
                 return
@@ -120,7 +127,7 @@ class Watch:
         match record:
             case Phase() | Started():
                 pass
-            case Impaired():
+            case HostDisturbance():
                 self._impaired.append(record)
                 self._progress(record.at_s)
             case Remark():
@@ -132,7 +139,9 @@ class Watch:
         if not self._status:
             self._keeper.write(record)
             self.end("complete")
-        self._listen(Held(key=self._key, doors=record.detail, outcome=self.outcome(), lab=self._lab))
+        self._listen(
+            LabLeftRunning(key=self._key, doors=record.detail, outcome=self.outcome(), lab=self._lab)
+        )
 
     def end(self, status: str, detail: str = "") -> None:
         """Write the final record. Subsequent calls have no effect."""
@@ -140,7 +149,7 @@ class Watch:
             return
         self._status = status
         self._real_s = round(time.monotonic() - self._began_s, 6)
-        real_s = 0.0 if is_timeless(self._backend) else self._real_s
+        real_s = 0.0 if is_cpu_bound(self._backend) else self._real_s
         self._keeper.write(Ended(at_s=self._at_s, status=status, detail=detail, real_s=real_s))
         self._keeper.flush()
 
@@ -180,7 +189,7 @@ class Watch:
             self._listen(Progress(key=self._key, at_s=self._at_s, of_s=self._plan.duration_s))
 
 
-def impairments(records: Iterable[Impaired], speed: float) -> str:
+def impairments(records: Iterable[HostDisturbance], speed: float) -> str:
     """Describe the host's drops and delays, in wall-clock time.
 
     Return an empty string if there were none.
@@ -193,7 +202,7 @@ def impairments(records: Iterable[Impaired], speed: float) -> str:
             dropped[record.what] += record.count
     words = [f"dropped {count} frames ({place})" for place, count in sorted(dropped.items())]
     if late_s:
-        words.append(f"had scheduling delays of up to {taken(late_s)}")
+        words.append(f"had scheduling delays of up to {format_elapsed(late_s)}")
     return f"this host {' and '.join(words)}" if words else ""
 
 
@@ -212,6 +221,6 @@ def _started(plan: Plan, backend: Backend) -> Started:
         speed=plan.speed,
         kernel=_kernel(backend),
         version=multicast_harness.__version__,
-        wall_clock="" if is_timeless(backend) else datetime.now(tz=UTC).isoformat(timespec="milliseconds"),
+        wall_clock="" if is_cpu_bound(backend) else datetime.now(tz=UTC).isoformat(timespec="milliseconds"),
         plan_digest=digest(plan),
     )

@@ -16,11 +16,11 @@ from multicast_harness.analysis.observations.model import Record
 from multicast_harness.engine.runner.predict import predict
 from multicast_harness.plan.types.model import Plan
 
-DRAWS = 24
+MAX_SEEDS = 24
 """With this many seeds, a behaviour that one seed in four shows is missed once in a thousand comparisons."""
 
 
-def compare_by_draws(
+def compare_with_reseeding(
     plan: Plan, lab: Iterable[Record], model: Iterable[Record], name: str, *, model_leads: bool = False
 ) -> Comparison:
     """Compare a lab's records with those of the simulated backend ``name``.
@@ -35,7 +35,7 @@ def compare_by_draws(
     first = against(tuple(model))
     if not _may_be_random(first):
         return first
-    for seed in range(plan.seed + 1, plan.seed + 1 + DRAWS):
+    for seed in range(plan.seed + 1, plan.seed + 1 + MAX_SEEDS):
         again = against(predict(replace(plan, seed=seed), backend=name).records)
         if again.agreement is Agreement.ALIKE:
             note = (

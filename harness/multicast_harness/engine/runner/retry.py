@@ -22,19 +22,17 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
-MOST_REPETITIONS = 2
+MAX_RETRIES = 2
 """Maximum number of retries in real time. A single retry in virtual time is conclusive."""
-SLOWER = 4.0
-"""Factor by which each retry is slower than the previous run, subject to ``LONGEST_S``."""
-LONGEST_S = 120.0
+SLOWDOWN_FACTOR = 4.0
+"""Factor by which each retry is slower than the previous run, subject to ``MAX_RETRY_DURATION_S``."""
+MAX_RETRY_DURATION_S = 120.0
 """A retry is not slowed down so far that its scenario takes longer than this."""
-COMPUTED_DELIVERIES = 1_000_000.0
+MAX_VIRTUAL_DELIVERIES = 1_000_000.0
 """Delivery limit for a retry in virtual time (a minute or two of CPU). Larger runs retry in real time."""
 
 
-def again_if_spoilt(
-    request: RunRequest, outcome: Outcome, earlier: Sequence[Outcome] = ()
-) -> RunRequest | None:
+def plan_retry(request: RunRequest, outcome: Outcome, earlier: Sequence[Outcome] = ()) -> RunRequest | None:
     """Return the request for a retry of this run, given the outcomes of the ``earlier`` attempts.
 
     Return None if the outcome is final.
@@ -60,7 +58,7 @@ def is_final(request: RunRequest, outcome: Outcome) -> bool:
 def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
     """Return the remark that tells the reader of a report that the run was retried, and why."""
     first = spoilt[0]
-    why = spoilt_by(first) or "this host may have been overloaded"
+    why = describe_disturbance(first) or "this host may have been overloaded"
     seen = f" (see {first.folder})" if first.folder else ""
     if last.backend == VIRTUAL:
         return f"retried in virtual time because {why} during the first run{seen}"
@@ -77,7 +75,7 @@ def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
     )
 
 
-def spoilt_by(outcome: Outcome) -> str:
+def describe_disturbance(outcome: Outcome) -> str:
     """Describe the host's delays and drops in a run or in its comparison run.
 
     Return an empty string if there were none.
@@ -86,9 +84,9 @@ def spoilt_by(outcome: Outcome) -> str:
 
 
 def _should_retry(request: RunRequest, outcome: Outcome, earlier: int) -> bool:
-    if earlier >= MOST_REPETITIONS or request.hold or outcome.interrupted or not _may_depend_on_load(outcome):
+    if earlier >= MAX_RETRIES or request.hold or outcome.interrupted or not _may_depend_on_load(outcome):
         return False
-    return not earlier or bool(spoilt_by(outcome))  # otherwise the host is not the cause
+    return not earlier or bool(describe_disturbance(outcome))  # otherwise the host is not the cause
 
 
 def _may_depend_on_load(outcome: Outcome) -> bool:
@@ -100,7 +98,9 @@ def _may_depend_on_load(outcome: Outcome) -> bool:
         return outcome.lost  # no expectations; delays are visible in the records
     if outcome.status is Status.INCONCLUSIVE:
         return True
-    return outcome.error is None and outcome.exit_code is ExitCode.FAILED and bool(spoilt_by(outcome))
+    return (
+        outcome.error is None and outcome.exit_code is ExitCode.FAILED and bool(describe_disturbance(outcome))
+    )
 
 
 def _in_virtual_time(request: RunRequest) -> RunRequest | None:
@@ -124,7 +124,7 @@ def _in_virtual_time(request: RunRequest) -> RunRequest | None:
 def _is_expensive(plan: Plan) -> bool:
     """Return whether a plan is expensive in virtual time. The real corosync is, because it busy-waits."""
     waits = any(isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM for tool in plan.tools)
-    return waits or load.deliveries_a_second(plan) * plan.duration_s > COMPUTED_DELIVERIES
+    return waits or load.deliveries_per_second(plan) * plan.duration_s > MAX_VIRTUAL_DELIVERIES
 
 
 def _exclusive_retry(request: RunRequest, earlier: int) -> RunRequest:
@@ -134,5 +134,5 @@ def _exclusive_retry(request: RunRequest, earlier: int) -> RunRequest:
 
 
 def _slower(plan: Plan) -> Plan:
-    slowest = max(1.0, plan.duration_s / LONGEST_S)
-    return replace(plan, speed=min(plan.speed, max(plan.speed / SLOWER, slowest)))
+    slowest = max(1.0, plan.duration_s / MAX_RETRY_DURATION_S)
+    return replace(plan, speed=min(plan.speed, max(plan.speed / SLOWDOWN_FACTOR, slowest)))

@@ -1,8 +1,8 @@
 """Run one plan in the current process, producing an outcome and a run folder that can be re-evaluated.
 
-``admit`` performs the checks that are possible before anything is built. ``carry_out`` runs the lab, records
-it and evaluates it. It may be called in a dedicated worker process, because a lab may move its process into
-namespaces. This module contains no verdict logic and prints nothing.
+``prepare_run`` performs the checks that are possible before anything is built. ``execute_run`` runs the lab,
+records it and evaluates it. It may be called in a dedicated worker process, because a lab may move its
+process into namespaces. This module contains no verdict logic and prints nothing.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from multicast_harness.engine.runner import backends, plan_file
 from multicast_harness.engine.runner._request import RunRequest as RunRequest  # noqa: PLC0414  re-exported
 from multicast_harness.engine.runner._scenario_copy import scenario_copy
 from multicast_harness.engine.runner.backends import MODEL, create
-from multicast_harness.engine.runner.events import Entered, Listen, ignore
+from multicast_harness.engine.runner.events import Listener, PhaseEntered, ignore
 from multicast_harness.engine.runner.folder import RunFolder, claim, name_of, origin_of
-from multicast_harness.engine.runner.limit_locations import refuse
+from multicast_harness.engine.runner.limit_locations import check_supported
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.recorder import Watch
+from multicast_harness.engine.runner.recorder import RunMonitor
 from multicast_harness.engine.runner.transcripts import Transcripts
-from multicast_harness.errors import HarnessError, HostError, unwritten
+from multicast_harness.errors import HarnessError, HostError, write_error
 from multicast_harness.plan.types.model import Plan
 
 JUDGE_PHASE = "judge"
@@ -36,7 +36,7 @@ JUDGE_PHASE = "judge"
 _Run = tuple[Outcome, Sequence[Record]]
 
 
-def two(backend: str, compare: str) -> tuple[str, str, bool]:
+def order_backends(backend: str, compare: str) -> tuple[str, str, bool]:
     """Return the ``backend``, ``compare`` and ``compare_leads`` fields for a comparison request.
 
     ``backend`` is the primary backend. Raises ValueError, with a message for the user, if the two cannot be
@@ -68,15 +68,15 @@ def preload(request: RunRequest) -> None:
             import_module("multicast_harness.engine.model.probes")
 
 
-def run_plan(request: RunRequest, listen: Listen = ignore, key: str = "") -> Outcome:
+def run_plan(request: RunRequest, listen: Listener = ignore, key: str = "") -> Outcome:
     """Run a plan in the current process. Errors and KeyboardInterrupt are reported in the outcome."""
     return _run_plan(request, listen, key)[0]
 
 
-def _run_plan(request: RunRequest, listen: Listen, key: str) -> _Run:
+def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
     backend = create(request.backend)
     try:
-        folder = admit(request, backend, backend.check_host)
+        folder = prepare_run(request, backend, backend.check_host)
     except HarnessError as error:
         return Outcome(plan=request.plan, backend=request.backend, virtual=backend.virtual, error=error), ()
     try:
@@ -86,21 +86,21 @@ def _run_plan(request: RunRequest, listen: Listen, key: str) -> _Run:
         folder.release()
 
 
-def admit(request: RunRequest, backend: Backend, check_host: Callable[[], None]) -> RunFolder:
+def prepare_run(request: RunRequest, backend: Backend, check_host: Callable[[], None]) -> RunFolder:
     """Perform the pre-run checks, then create and lock the run folder.
 
     Raises ScenarioError if the backend does not support the plan, and HostError if the host lacks a
     requirement.
     """
     plan, parent = request.plan, request.parent
-    refuse(plan, backend)
+    check_supported(plan, backend)
     check_host()
     backend.check_tools(plan)
     return claim(parent, name_of(plan, request.backend) + request.suffix, origin_of(plan, parent))
 
 
-def carry_out(
-    request: RunRequest, backend: Backend, folder: RunFolder, listen: Listen = ignore, key: str = ""
+def execute_run(
+    request: RunRequest, backend: Backend, folder: RunFolder, listen: Listener = ignore, key: str = ""
 ) -> Outcome:
     """Run the lab, record and evaluate it, and compare it with another backend if requested.
 
@@ -115,16 +115,16 @@ def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) 
     other, others = _run_plan(replace(request, backend=request.compare, captures=(), compare=""), ignore, "")
     comparison = None
     if other.status is not None:
-        from multicast_harness.engine.runner.reseeding import compare_by_draws  # noqa: PLC0415  only needed for comparisons
+        from multicast_harness.engine.runner.reseeding import compare_with_reseeding  # noqa: PLC0415  only needed for comparisons
 
         leads = request.compare_leads
-        comparison = compare_by_draws(request.plan, records, others, request.compare, model_leads=leads)
+        comparison = compare_with_reseeding(request.plan, records, others, request.compare, model_leads=leads)
     if request.compare_leads:
         outcome, other = other, outcome
     return replace(outcome, other=other, comparison=comparison)
 
 
-def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen: Listen, key: str) -> _Run:
+def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen: Listener, key: str) -> _Run:
     began_s = time.monotonic()
     plan = request.plan
     options = Options(folder=folder.path, captures=request.captures, hold=request.hold or request.hold_failed)
@@ -132,7 +132,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
         with Recorder(folder.records) as recorder, Transcripts(recorder, folder.path, plan) as keeper:
             # The records file exists first, so reports notice this run even if its plan cannot be written.
             _save_plan_and_scenario(plan, folder)
-            watch = Watch(
+            watch = RunMonitor(
                 plan,
                 backend,
                 keeper,
@@ -152,7 +152,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
         return Outcome(
             plan=plan, backend=backend.name, virtual=backend.virtual, folder=folder.path, error=full
         ), ()
-    listen(Entered(key=key, phase=JUDGE_PHASE, real_s=time.monotonic() - began_s))
+    listen(PhaseEntered(key=key, phase=JUDGE_PHASE, real_s=time.monotonic() - began_s))
     return watch.outcome(error), keeper.records
 
 
@@ -165,4 +165,4 @@ def _save_plan_and_scenario(plan: Plan, folder: RunFolder) -> None:
         write_atomically(at, scenario_copy(plan.file))
         shutil.copymode(plan.file, at)
     except OSError as error:
-        raise unwritten(at, error) from error
+        raise write_error(at, error) from error

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import Ended, Impaired, Record, Remark, Started
+from multicast_harness.analysis.observations.model import Ended, HostDisturbance, Record, Remark, Started
 from multicast_harness.analysis.observations.record import read
 from multicast_harness.analysis.verdicts.judge import Status, judge, overall
 from multicast_harness.engine.runner import backends, plan_file
@@ -24,7 +24,7 @@ _INCOMPLETE = "the records of this run are incomplete, so it cannot pass; run th
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Finished:
+class StoredRun:
     """The outcome and records of a run, as loaded from its folder."""
 
     outcome: Outcome
@@ -40,13 +40,13 @@ def folders(path: Path) -> Iterator[Path]:
         names[:] = sorted(name for name in names if not name.startswith("."))
 
 
-def load(folder: Path) -> Finished:
+def load(folder: Path) -> StoredRun:
     """Load a run folder and, if the run completed, evaluate it as it was evaluated originally.
 
     Raises ScenarioError if the folder is damaged or is not a run folder.
     """
     check_folder(folder)
-    found = judged(plan_file.load(folder / PLAN), folder)
+    found = evaluate_folder(plan_file.load(folder / PLAN), folder)
     last = found.records[-1] if found.records else None
     if isinstance(last, Ended) and last.status == _COMPLETE:
         return found
@@ -57,7 +57,7 @@ def load(folder: Path) -> Finished:
     return replace(found, outcome=replace(ended, verdicts=(), status=None))
 
 
-def judged(plan: Plan, folder: Path) -> Finished:
+def evaluate_folder(plan: Plan, folder: Path) -> StoredRun:
     """Evaluate the records in a run folder against the expectations of ``plan``.
 
     A run whose records are incomplete can fail, but it cannot pass. Raises ScenarioError.
@@ -80,10 +80,12 @@ def judged(plan: Plan, folder: Path) -> Finished:
         status=overall(verdicts),
         folder=folder,
         real_s=ended.real_s if ended else 0.0,
-        impairments=impairments([record for record in records if isinstance(record, Impaired)], plan.speed),
+        impairments=impairments(
+            [record for record in records if isinstance(record, HostDisturbance)], plan.speed
+        ),
         remarks=(*_unfinished(records), *(record.text for record in records if isinstance(record, Remark))),
     )
-    return Finished(outcome=outcome, records=records)
+    return StoredRun(outcome=outcome, records=records)
 
 
 def _unfinished(records: tuple[Record, ...]) -> Iterator[str]:

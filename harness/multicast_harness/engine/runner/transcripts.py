@@ -10,9 +10,9 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self, TextIO
 
-from multicast_harness.analysis.observations.model import Record, ToolSaid
+from multicast_harness.analysis.observations.model import Record, ToolOutputLine
 from multicast_harness.analysis.observations.record import Recorder
-from multicast_harness.errors import unwritten
+from multicast_harness.errors import write_error
 from multicast_harness.plan.types.model import Plan
 
 
@@ -37,17 +37,17 @@ class Transcripts:
         try:
             self._stack.close()
         except OSError as full:
-            raise unwritten(self._folder, full) from full
+            raise write_error(self._folder, full) from full
 
     def write(self, record: Record) -> None:
         """Store one record. Raises HostError if a file cannot be written."""
         self._recorder.write(record)
         self.records.append(record)
-        if isinstance(record, ToolSaid):
+        if isinstance(record, ToolOutputLine):
             try:
                 self._file(record).write(f"{record.text}\n")
             except OSError as error:
-                raise unwritten(self._path(record), error) from error
+                raise write_error(self._path(record), error) from error
 
     def flush(self) -> None:
         """Flush the recorder and all transcripts. Raises HostError if a write fails."""
@@ -56,14 +56,14 @@ class Transcripts:
             for file in self._files.values():
                 file.flush()
         except OSError as error:
-            raise unwritten(self._folder, error) from error
+            raise write_error(self._folder, error) from error
 
-    def _file(self, record: ToolSaid) -> TextIO:
+    def _file(self, record: ToolOutputLine) -> TextIO:
         key = (record.tool, record.host)
         if key not in self._files:
             file = self._path(record).open("w", encoding="utf-8", buffering=1)
             self._files[key] = self._stack.enter_context(file)
         return self._files[key]
 
-    def _path(self, record: ToolSaid) -> Path:
+    def _path(self, record: ToolOutputLine) -> Path:
         return self._folder / f"{self._names[record.tool]}-{record.host}.txt"

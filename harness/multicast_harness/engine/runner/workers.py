@@ -28,16 +28,21 @@ from typing import NoReturn
 from multicast_harness.diagnostics.tools import streams
 from multicast_harness.engine.common.base import Backend
 from multicast_harness.engine.runner._detach import outlive_parent as outlive_parent  # noqa: PLC0414  re-exported
-from multicast_harness.engine.runner.events import Event, Finished, Listen, Progress
+from multicast_harness.engine.runner.events import Event, Finished, Listener, Progress
 from multicast_harness.engine.runner.folder import RunFolder
-from multicast_harness.engine.runner.session import RunRequest, carry_out
+from multicast_harness.engine.runner.session import RunRequest, execute_run
 from multicast_harness.errors import HostError
 from multicast_harness.net.sockets._platform import require_linux
-from multicast_harness.net.sockets.system_calls import P_PIDFD, end_with_parent, pidfd_open, pidfd_send_signal
-from multicast_harness.net.sockets.termination_signals import ENDING, signals_held
+from multicast_harness.net.sockets.system_calls import (
+    P_PIDFD,
+    pidfd_open,
+    pidfd_send_signal,
+    set_parent_death_signal,
+)
+from multicast_harness.net.sockets.termination_signals import TERMINATION_SIGNALS, signals_blocked
 from multicast_harness.plan.types.model import Plan
 
-NEEDED = "use Linux 5.4 or newer; in a container, also use a seccomp profile that allows pidfd_open"
+PIDFD_HINT = "use Linux 5.4 or newer; in a container, also use a seccomp profile that allows pidfd_open"
 _HEADER = struct.Struct("!I")
 _CRASHED = 70
 """EX_SOFTWARE from sysexits.h: the child hit an internal error. The traceback is in the lab's log."""
@@ -83,19 +88,19 @@ def check_host() -> None:
             os.close(own)
     except OSError as error:
         raise HostError(
-            f"cannot monitor lab processes on this host (pidfd_open): {error.strerror}", NEEDED
+            f"cannot monitor lab processes on this host (pidfd_open): {error.strerror}", PIDFD_HINT
         ) from error
 
 
-Lab = Callable[[Listen], None]
+Lab = Callable[[Listener], None]
 """The main function of a child process. It reports events to the given listener."""
 
 
 def lab_of(request: RunRequest, backend: Backend, folder: RunFolder, key: str) -> Lab:
     """Return the main function for a run's child process. Its last event carries the outcome."""
 
-    def run(tell: Listen) -> None:
-        tell(Finished(key=key, outcome=carry_out(request, backend, folder, tell, key)))
+    def run(tell: Listener) -> None:
+        tell(Finished(key=key, outcome=execute_run(request, backend, folder, tell, key)))
 
     return run
 
@@ -115,7 +120,7 @@ class Worker:
         parent = os.getpid()
         sys.stdout.flush()
         sys.stderr.flush()
-        with signals_held() as mask:
+        with signals_blocked() as mask:
             pid = _fork()
             if pid == 0:
                 kept = None if needs is None else (*needs, writer)
@@ -194,7 +199,7 @@ class Worker:
 
 def die_with_parent(parent: int) -> None:
     """Make the kernel kill this process, a fork of ``parent``, when the parent exits for any reason."""
-    end_with_parent(signal.SIGKILL)
+    set_parent_death_signal(signal.SIGKILL)
     if os.getppid() != parent:
         os._exit(_CRASHED)
 
@@ -243,7 +248,7 @@ def _child(
             _release_descriptors(kept)
         signal.signal(signal.SIGINT, signal.default_int_handler)
         signal.signal(signal.SIGTERM, signal.default_int_handler)
-        signal.pthread_sigmask(signal.SIG_SETMASK, mask - ENDING)
+        signal.pthread_sigmask(signal.SIG_SETMASK, mask - TERMINATION_SIGNALS)
         run()
         code = 0
     finally:
@@ -262,7 +267,7 @@ def _redirect(log: Path) -> None:
         written = null
     for target, source in ((0, null), (1, written), (2, written)):
         os.dup2(source, target)
-    sys.stdout, sys.stderr = streams.forgetful(1), streams.forgetful(2)
+    sys.stdout, sys.stderr = streams.best_effort_stream(1), streams.best_effort_stream(2)
     faulthandler.enable(sys.stderr)  # pytest may have pointed it at the terminal
 
 

@@ -2,7 +2,7 @@
 
 The kernel is User Mode Linux (UML) in time-travel mode and runs as an ordinary process. Its clock only
 advances while all processes are idle. A scenario therefore runs with unscaled timers, as fast as the CPU
-allows, and no event is ever late. ``Machine`` starts the kernels, whose init process runs the labs.
+allows, and no event is ever late. ``GuestKernel`` starts the kernels, whose init process runs the labs.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from multicast_harness.net.sockets._platform import cores
 from multicast_harness.plan.types.model import Plan
 
 if TYPE_CHECKING:
-    from multicast_harness.engine.virtual.guest_kernel import Machine
+    from multicast_harness.engine.virtual.guest_kernel import GuestKernel
 
-_machines: dict[Path, list[Machine]] = {}
+_machines: dict[Path, list[GuestKernel]] = {}
 """The machines started by this process, keyed by kernel. They are reused and exit with this process."""
 
 
@@ -60,12 +60,12 @@ class VirtualBackend:
 
     def prepare(self) -> None:
         """Start another kernel, up to one per core, for the labs of this process and its forks."""
-        from multicast_harness.engine.virtual.guest_kernel import Machine  # noqa: PLC0415
+        from multicast_harness.engine.virtual.guest_kernel import GuestKernel  # noqa: PLC0415
 
         kernel = self._found()
         started = _machines.setdefault(kernel, [])
         if len(started) < cores():
-            started.append(Machine(kernel))
+            started.append(GuestKernel(kernel))
 
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
         """Run a lab in any free kernel and emit its records.
@@ -83,9 +83,9 @@ class VirtualBackend:
                 "run the scenario again",
             )
         if keep.wanted():
-            from multicast_harness.engine.virtual.persistent_labs import bearable, hold  # noqa: PLC0415  rarely needed
+            from multicast_harness.engine.virtual.persistent_labs import hold, limit_speed  # noqa: PLC0415  rarely needed
 
-            hold(self._found(), bearable(plan, keep), keep, emit)
+            hold(self._found(), limit_speed(plan, keep), keep, emit)
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
         from multicast_harness.engine.virtual.guest_kernel import run  # noqa: PLC0415

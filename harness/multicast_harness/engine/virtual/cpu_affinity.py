@@ -17,7 +17,7 @@ _CLAIM = "\0mcast-processor-"
 
 
 @contextmanager
-def on_one_processor(group: int) -> Iterator[None]:
+def pinned_to_one_cpu(group: int) -> Iterator[None]:
     """Pin a kernel's process group to a CPU, and reserve that CPU against other kernels during the block.
 
     The caller's current CPU is tried first, because the scheduler chose it based on load. It is shared if no

@@ -18,10 +18,10 @@ from importlib import import_module
 from itertools import count
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import HELD_IN_VIRTUAL_TIME_S
+from multicast_harness.analysis.observations.model import VIRTUAL_TIME_BUFFER_S
 from multicast_harness.analysis.observations.record import Recorder
 from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.engine.virtual.job import Job, mistake
+from multicast_harness.engine.virtual.job import Job, internal_error
 from multicast_harness.errors import HarnessError, LabError
 from multicast_harness.net.sockets.system_calls import (
     CLONE_NEWNS,
@@ -73,7 +73,7 @@ def serve(machine: Path) -> None:
             try:
                 job.end(_run(job))
             except BaseException:  # noqa: BLE001  the host must be told that the job failed
-                job.end(mistake())
+                job.end(internal_error())
             finally:
                 os._exit(0)
         setns(own, CLONE_NEWPID)
@@ -99,8 +99,8 @@ def _run(job: Job) -> HarnessError | None:
     try:
         plan, options = job.read()
         _reset_state(plan.seed)
-        options = replace(options, report_within_s=HELD_IN_VIRTUAL_TIME_S)
-        with Recorder(job.records, HELD_IN_VIRTUAL_TIME_S) as recorder:
+        options = replace(options, report_within_s=VIRTUAL_TIME_BUFFER_S)
+        with Recorder(job.records, VIRTUAL_TIME_BUFFER_S) as recorder:
             NetnsBackend().run(replace(plan, speed=1.0), options, recorder.write)
     except HarnessError as broken:
         return broken

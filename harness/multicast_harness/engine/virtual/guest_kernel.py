@@ -25,10 +25,10 @@ import multicast_harness
 from multicast_harness.analysis.observations.record import Reader
 from multicast_harness.engine.common.base import Emit, Options
 from multicast_harness.engine.virtual import memory
-from multicast_harness.engine.virtual.cpu_affinity import on_one_processor
+from multicast_harness.engine.virtual.cpu_affinity import pinned_to_one_cpu
 from multicast_harness.engine.virtual.job import Job
 from multicast_harness.errors import HostError, LabError
-from multicast_harness.net.sockets.termination_signals import signals_held
+from multicast_harness.net.sockets.termination_signals import signals_blocked
 from multicast_harness.plan.types.model import Plan
 
 _POLL_INTERVAL_S = 0.01
@@ -48,7 +48,7 @@ _LAST_LINES = 20
 _DISK_FULL_HINT = "free some disk space, or set TMPDIR to another folder"
 
 
-class Machine:
+class GuestKernel:
     """A running UML kernel, which is killed when the process that created it exits.
 
     If ``line`` is given, that socket becomes the kernel's serial line. The kernel then runs in real time, is
@@ -56,7 +56,7 @@ class Machine:
     """
 
     def __init__(self, kernel: Path, *, line: int | None = None, wanted: bytes = b"") -> None:
-        with signals_held():
+        with signals_blocked():
             self._start(kernel, line, wanted)
         atexit.register(self.close)
 
@@ -78,7 +78,7 @@ class Machine:
                 stdout=console,
                 stderr=subprocess.STDOUT,
                 process_group=0,
-                env=os.environ | {"TMPDIR": memory.place(memory.places())},
+                env=os.environ | {"TMPDIR": memory.choose_folder(memory.candidate_folders())},
                 pass_fds=() if line is None else (line,),
             )
         _send_line(self._guard, f"{self._process.pid}\n")
@@ -103,7 +103,7 @@ class Machine:
                 yield False
                 return
             try:
-                with on_one_processor(self._process.pid):
+                with pinned_to_one_cpu(self._process.pid):
                     self._signal(signal.SIGCONT)
                     yield True
             finally:
@@ -124,7 +124,7 @@ class Machine:
             for record in reader.new():
                 emit(record)
             if not self.is_alive():
-                raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{self.last_words()}")
+                raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{self.console_tail()}")
             time.sleep(_POLL_INTERVAL_S)
             ended, error = job.ended()
         for record in reader.new():
@@ -135,7 +135,7 @@ class Machine:
         if error is not None:
             raise error
 
-    def last_words(self) -> str:
+    def console_tail(self) -> str:
         """Return the last console output, including the reason for a panic but not the dump after it."""
         output = self._console.read_text(encoding="utf-8", errors="replace").partition("\nCPU: ")[0]
         return "\n".join(output.splitlines()[-_LAST_LINES:])
@@ -164,7 +164,7 @@ def _send_line(process: subprocess.Popen[bytes], line: str) -> None:
     process.stdin.flush()
 
 
-def run(machines: Sequence[Machine], plan: Plan, options: Options, emit: Emit) -> None:
+def run(machines: Sequence[GuestKernel], plan: Plan, options: Options, emit: Emit) -> None:
     """Run a lab in the first machine that becomes free."""
     while True:
         for machine in machines:

@@ -75,7 +75,7 @@ class Job:
         shutil.rmtree(self.folder)
 
 
-def mistake() -> LabError:
+def internal_error() -> LabError:
     """Return a LabError for the unexpected exception that is currently being handled."""
     return LabError(f"the lab failed with an internal error:\n{traceback.format_exc()}")
 

@@ -17,13 +17,13 @@ MEMORY_MB = 1024
 _SHARED = "/dev/shm"  # noqa: S108  the kernel creates an unlinked file there
 
 
-def places() -> tuple[str, ...]:
+def candidate_folders() -> tuple[str, ...]:
     """Return the candidate folders: ``$TMPDIR``, then shared memory, then the default temporary folder."""
     own = os.environ.get("TMPDIR")
     return (*((own,) if own else ()), _SHARED, tempfile.gettempdir())
 
 
-def place(places: Iterable[str]) -> str:
+def choose_folder(places: Iterable[str]) -> str:
     """Return the first folder that has enough space and allows execution. Raises HostError if none does."""
     refused = []
     for folder in dict.fromkeys(places):

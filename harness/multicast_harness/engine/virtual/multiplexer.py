@@ -53,7 +53,7 @@ class _Connection:
     """Whether the other end has closed the connection while data is still waiting to be written."""
 
 
-class Junction:
+class Multiplexer:
     """One end of the multiplexed line, which must be a non-blocking descriptor.
 
     The host's end initiates connections and is given ``noted``, which handles notes from the lab. The guest's

@@ -21,12 +21,12 @@ from pathlib import Path
 from typing import NoReturn
 
 from multicast_harness.analysis.observations.model import Phase, Record
-from multicast_harness.engine.common.base import Keep, Options
+from multicast_harness.engine.common.base import Options, PersistentLabSettings
 from multicast_harness.engine.control import addresses
 from multicast_harness.engine.netns import NetnsBackend
 from multicast_harness.engine.virtual import sessions
-from multicast_harness.engine.virtual.job import mistake
-from multicast_harness.engine.virtual.multiplexer import Junction
+from multicast_harness.engine.virtual.job import internal_error
+from multicast_harness.engine.virtual.multiplexer import Multiplexer
 from multicast_harness.errors import HarnessError
 from multicast_harness.net.sockets.system_calls import mount
 from multicast_harness.plan.live_steps import LiveScenario
@@ -60,7 +60,7 @@ def serve(folder: Path) -> None:
         there.close()
         return here
 
-    junction = Junction(line, opened=visited)
+    junction = Multiplexer(line, opened=visited)
     has_ended = False
 
     def listen() -> None:
@@ -98,7 +98,7 @@ def _run_lab(plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket
             if isinstance(record, Phase):
                 notes.send(pickle.dumps(record))
 
-        keep = Keep(name=name, address=addresses.bind(name), scenario=scenario)
+        keep = PersistentLabSettings(name=name, address=addresses.bind(name), scenario=scenario)
         try:
             NetnsBackend().run(plan, Options(folder=Path(), hold=True, keep=keep), emit)
         except HarnessError as error:
@@ -106,7 +106,7 @@ def _run_lab(plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket
         except KeyboardInterrupt:
             pass  # a user shut the lab down
         except BaseException:  # noqa: BLE001  no caller could report the error
-            notes.send(pickle.dumps(mistake()))
+            notes.send(pickle.dumps(internal_error()))
     finally:
         os._exit(0)
 

@@ -14,11 +14,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness.analysis.observations.model import Phase
-from multicast_harness.engine.common.base import Emit, Keep
+from multicast_harness.engine.common.base import Emit, PersistentLabSettings
 from multicast_harness.engine.control import addresses
 from multicast_harness.engine.netns.network.limits import refusals
-from multicast_harness.engine.virtual.guest_kernel import Machine
-from multicast_harness.engine.virtual.multiplexer import Junction
+from multicast_harness.engine.virtual.guest_kernel import GuestKernel
+from multicast_harness.engine.virtual.multiplexer import Multiplexer
 from multicast_harness.errors import HarnessError, HostError, LabError
 from multicast_harness.plan.types.model import Plan
 
@@ -29,7 +29,7 @@ _POLL_INTERVAL_S = 1.0
 HOLD = "hold"
 
 
-def bearable(plan: Plan, keep: Keep) -> Plan:
+def limit_speed(plan: Plan, keep: PersistentLabSettings) -> Plan:
     """Return the plan, with its speed reduced if that is too high to run in real time.
 
     For a lab at rest, raises HostError instead, because the user chose the speed explicitly.
@@ -43,7 +43,7 @@ def bearable(plan: Plan, keep: Keep) -> Plan:
     return plan
 
 
-def hold(kernel: Path, plan: Plan, keep: Keep, emit: Emit) -> None:
+def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit) -> None:
     """Build a lab, run its scenario unless it is at rest, and keep it running until a user shuts it down.
 
     Emits the lab's phases. Raises KeyboardInterrupt on a normal shutdown, re-raises any error from the lab,
@@ -53,7 +53,7 @@ def hold(kernel: Path, plan: Plan, keep: Keep, emit: Emit) -> None:
         os.setpriority(os.PRIO_PROCESS, 0, _NICE)
     here, there = socket.socketpair()
     wanted = pickle.dumps((plan, keep.scenario, keep.name, Path.cwd()))
-    with closing(here), closing(Machine(kernel, line=there.fileno(), wanted=wanted)) as machine:
+    with closing(here), closing(GuestKernel(kernel, line=there.fileno(), wanted=wanted)) as machine:
         there.close()
         here.setblocking(False)
         holder = _HostEndpoint(here, keep, emit)
@@ -64,21 +64,21 @@ def hold(kernel: Path, plan: Plan, keep: Keep, emit: Emit) -> None:
                 if holder.error is not None:
                     raise holder.error from error
                 raise LabError(
-                    f"the User Mode Linux kernel exited unexpectedly:\n{machine.last_words()}"
+                    f"the User Mode Linux kernel exited unexpectedly:\n{machine.console_tail()}"
                 ) from error
             if not machine.is_alive():
-                raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{machine.last_words()}")
+                raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{machine.console_tail()}")
 
 
 class _HostEndpoint:
     """The host's end of the serial line."""
 
-    def __init__(self, line: socket.socket, keep: Keep, emit: Emit) -> None:
+    def __init__(self, line: socket.socket, keep: PersistentLabSettings, emit: Emit) -> None:
         self._keep = keep
         self._emit = emit
         self._is_open = False
         self.error: HarnessError | None = None
-        self._junction = Junction(line.fileno(), noted=self._handle_note)
+        self._junction = Multiplexer(line.fileno(), noted=self._handle_note)
 
     def turn(self) -> None:
         """Run one iteration of the event loop."""
@@ -90,7 +90,7 @@ class _HostEndpoint:
             sock, _ = self._keep.address.accept()
         except OSError:  # the client has already disconnected
             return
-        if addresses.is_own(sock):
+        if addresses.is_same_user(sock):
             self._junction.connect(sock)
         else:
             sock.close()

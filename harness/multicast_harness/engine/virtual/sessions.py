@@ -22,7 +22,7 @@ from typing import NoReturn
 
 from multicast_harness.diagnostics.tools import streams
 from multicast_harness.engine.control import addresses, local_exec, messages
-from multicast_harness.engine.control.frames import CHUNK, Frames, Kind, Signals, Size, Wanted, ready
+from multicast_harness.engine.control.frames import CHUNK, ExecRequest, Frames, Kind, Signals, Size, ready
 from multicast_harness.errors import HarnessError
 
 _RESPONSE_TIMEOUT_S = 20.0
@@ -77,7 +77,7 @@ class _Session:
                 while self._read_outputs(self._outputs):
                     pass
                 self._frames.send(Kind.ENDED, status)
-                while self._frames.is_behind and not self._frames.has_ended:
+                while self._frames.has_unsent_data and not self._frames.has_ended:
                     ready({self._frames.fileno(): select.POLLOUT})
                     self._frames.flush()
                 self._drain_background_output()
@@ -86,7 +86,7 @@ class _Session:
             os.kill(self._child, signal.SIGHUP)
 
     def _poll_once(self) -> None:
-        is_behind = self._frames.is_behind
+        is_behind = self._frames.has_unsent_data
         wanted = {
             self._signals.fileno(): select.POLLIN,
             self._frames.fileno(): select.POLLIN | (select.POLLOUT if is_behind else 0),
@@ -187,7 +187,7 @@ class _Session:
 
     # --- the program --------------------------------------------------------------------------------------
 
-    def _begin(self, wanted: Wanted) -> None:
+    def _begin(self, wanted: ExecRequest) -> None:
         """Start the program, with a terminal or with pipes."""
         slave = -1 if wanted.size is None else self._open_terminal(wanted.size)
         theirs: list[int] = []
@@ -219,7 +219,7 @@ class _Session:
         self._outputs[self._terminal] = _STDOUT
         return slave
 
-    def _run_child(self, wanted: Wanted, theirs: list[int]) -> NoReturn:
+    def _run_child(self, wanted: ExecRequest, theirs: list[int]) -> NoReturn:
         """Run the requested program in the forked child and exit with its status."""
         code = 1
         try:
@@ -232,7 +232,7 @@ class _Session:
                 _take_terminal()
             for descriptor in {*theirs, self._input, *self._outputs, self._frames.fileno()} - {0, 1, 2}:
                 os.close(descriptor)
-            sys.stdout, sys.stderr = streams.forgetful(_STDOUT), streams.forgetful(_STDERR)
+            sys.stdout, sys.stderr = streams.best_effort_stream(_STDOUT), streams.best_effort_stream(_STDERR)
             with suppress(OSError):
                 os.chdir(wanted.folder)
             code = local_exec.run(

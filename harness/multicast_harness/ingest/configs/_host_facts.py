@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from ipaddress import ip_interface
 
-from multicast_harness.diagnostics.diagnosis.cluster_location import address_of
+from multicast_harness.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness.diagnostics.diagnosis.facts import (
     Fact,
     Family,
@@ -17,8 +17,8 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     TotemSettings,
     TunnelGroup,
 )
-from multicast_harness.ingest.configs.base.line_coverage import Fate
-from multicast_harness.ingest.configs.base.model import Bridge, Device, Port, Routed, Settings, State
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness.ingest.configs.base.model import Bridge, Device, Port, RoutedInterface, Settings, State
 from multicast_harness.ingest.configs.linux.links import OVS
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.scenario.cluster_config.keys import ONLY_KNET
@@ -33,7 +33,7 @@ class _Places:
         self._source = found.ledger.source
         self._lines: dict[str, int] = {}
         for line, fate, _ in found.ledger:
-            if fate is Fate.USED:
+            if fate is LineStatus.USED:
                 for word in ("", *_WORD.findall(line.text)):
                     self._lines.setdefault(word.rstrip(":"), line.number)
 
@@ -68,7 +68,7 @@ def host_facts(found: Configuration) -> Iterator[Fact]:
 
 def _addresses(device: Device) -> Iterator[tuple[str, str]]:
     """Yield each interface with each of its static addresses."""
-    interfaces: list[Bridge | Routed] = [*device.bridges.values(), *device.routed.values()]
+    interfaces: list[Bridge | RoutedInterface] = [*device.bridges.values(), *device.routed.values()]
     for interface in interfaces:
         if interface.name == "lo":
             continue
@@ -106,7 +106,11 @@ def _number(settings: Settings, name: str) -> float | None:
 
 def _mtus(device: Device) -> dict[str, int]:
     """Return the MTUs that the configuration sets explicitly."""
-    interfaces: list[Port | Routed] = [*device.ports.values(), *device.lags.values(), *device.routed.values()]
+    interfaces: list[Port | RoutedInterface] = [
+        *device.ports.values(),
+        *device.lags.values(),
+        *device.routed.values(),
+    ]
     mtus = {interface.name: interface.mtu for interface in interfaces if interface.mtu}
     for bridge in device.bridges.values():
         if mtu := _number(bridge.settings, "mtu"):
@@ -131,7 +135,7 @@ def cluster_facts(found: Configuration) -> Iterator[TotemSettings]:
         at=_Places(found).of(),
         transport="" if is_guess else cluster.transport,
         group=ring.group if ring is not None and not ring.is_derived else "",
-        addresses=tuple(dict.fromkeys(name for name in names if address_of(name))),
+        addresses=tuple(dict.fromkeys(name for name in names if parse_ip_address(name))),
         port=ring.port if ring is not None else None,
         mtu=cluster.netmtu,
         ttl=ring.ttl if ring is not None else None,

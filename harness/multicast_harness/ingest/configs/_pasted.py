@@ -10,16 +10,16 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.facts import _JUNOS_FRAGMENT, _MIN_USED, _merge, _spanned, _used
-from multicast_harness.ingest.configs.linux.file_splitting import parts
-from multicast_harness.ingest.configs.read import read, read_all, recognise
+from multicast_harness.ingest.configs.linux.file_splitting import split_host_files
+from multicast_harness.ingest.configs.read import detect_platform, read, read_all
 from multicast_harness.ingest.outputs.base._log_lines import is_log_line
 from multicast_harness.ingest.outputs.base._symptoms import is_prose
 from multicast_harness.ingest.outputs.base.output_format import Block
-from multicast_harness.ingest.outputs.base.text import Line, prompt
-from multicast_harness.ingest.outputs.read import Reading
+from multicast_harness.ingest.outputs.base.text import Line, parse_prompt
+from multicast_harness.ingest.outputs.read import ParsedOutput
 
 _SWITCH_SETTING = re.compile(
     r"^\s*(?:interface|vlan|set|hostname|sysname)\s+\S|^\s*\w+\s*\{\s*$|^/interface ", re.MULTILINE
@@ -32,7 +32,7 @@ _LAST_CHARACTER = {"corosync": "}", "cman": ">"}
 _ONE_FILE_PER_INTERFACE = frozenset({"systemd-networkd", "networkmanager", "ifcfg"})
 
 
-def add_configurations(reading: Reading, lines: Sequence[Line], blocks: Sequence[Block]) -> Reading:
+def add_configurations(reading: ParsedOutput, lines: Sequence[Line], blocks: Sequence[Block]) -> ParsedOutput:
     """Add the configurations among ``lines`` to a reading. ``blocks`` hold the lines that are not output."""
     output = _output_lines(reading)
     rest = [line for line in lines if line.number not in output and not is_log_line(line.text)]
@@ -68,13 +68,13 @@ def add_configurations(reading: Reading, lines: Sequence[Line], blocks: Sequence
 
 def _is_context(line: Line) -> bool:
     """Return whether a line only introduces a part of a configuration."""
-    typed = prompt(line.text)
+    typed = parse_prompt(line.text)
     return line.text.lstrip().startswith("[edit") or (
         typed is not None and _SHOW.match(typed.command) is not None
     )
 
 
-def _output_lines(reading: Reading) -> set[int]:
+def _output_lines(reading: ParsedOutput) -> set[int]:
     """Return the numbers of the lines that the output parsers accepted."""
     outputs = (section for section in reading.sections if section.name != _JUNOS_FRAGMENT)
     return _spanned(outputs) - {line.number for line in reading.unknown}
@@ -95,7 +95,7 @@ def _sessions(lines: Iterable[Line]) -> Iterator[tuple[str, list[Line]]]:
     host = ""
     session: list[Line] = []
     for line in lines:
-        typed = prompt(line.text)
+        typed = parse_prompt(line.text)
         if typed is not None and typed.host not in {"", host} and _SHOW.match(typed.command):
             if host:
                 yield host, session
@@ -115,7 +115,7 @@ def _host_files(lines: Sequence[Line], blocks: Sequence[Block]) -> dict[tuple[st
     for block in blocks:
         for host, platform, file in _files_in(block):
             first = file[0].number
-            if platform.name in _ONE_FILE_PER_INTERFACE and first > 1 and prompt(lines[first - 2].text):
+            if platform.name in _ONE_FILE_PER_INTERFACE and first > 1 and parse_prompt(lines[first - 2].text):
                 file.insert(
                     0, lines[first - 2]
                 )  # The command separates the files and may name the interface.
@@ -129,11 +129,11 @@ def _files_in(block: Block) -> Iterator[tuple[str, Platform, list[Line]]]:
     lines = [line for line in block.lines if not is_log_line(line.text)]
     positions = {line.number: position for position, line in enumerate(lines)}
     start = 0
-    for part in parts(Ledger(source=block.source, lines=lines), ""):
+    for part in split_host_files(LineCoverage(source=block.source, lines=lines), ""):
         if not part.lines:
             continue
         end = positions[part.lines[-1].number] + 1
-        platform = recognise(_text(part.lines))
+        platform = detect_platform(_text(part.lines))
         if platform is None:
             start = end if part.kind else start
             continue

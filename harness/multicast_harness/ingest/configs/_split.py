@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness.ingest.outputs.base.text import Line, prompt
+from multicast_harness.ingest.outputs.base.text import Line, parse_prompt
 
 UNNAMED = re.compile(r"switch|router|console|hp|h3c|hpe|huawei|dell|brocade|os10|telnet|vlan", re.IGNORECASE)
 """The host name in the prompt of a switch that has its factory default name."""
@@ -31,7 +31,7 @@ def split(lines: Sequence[Line]) -> Iterator[Sequence[Line]]:
     last_prompt: int | None = None
     last_body = max((index for index, line in enumerate(lines) if _BODY.match(line.text)), default=0)
     for index, line in enumerate(lines):
-        typed = prompt(line.text)
+        typed = parse_prompt(line.text)
         host = typed.host if typed is not None and _COMMAND.match(typed.command) else ""
         if (named := _NAME.match(line.text)) is not None and index < last_body:
             host = named["name"]

@@ -13,7 +13,12 @@ from dataclasses import dataclass
 
 from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Clause, Fate, Ledger, topic_of_keyword
+from multicast_harness.ingest.configs.base.line_coverage import (
+    Clause,
+    LineCoverage,
+    LineStatus,
+    topic_of_keyword,
+)
 from multicast_harness.ingest.configs.base.model import Device, Groups, Settings, State
 
 _FREE_TEXT = re.compile(r"(?:^| )(?:description|name|port-name|comment|hostname|sysname)[ =].*")
@@ -127,10 +132,10 @@ UNMODELLED = {
 """The keys that no plan represents. ProCurve's negated port lists have the prefix ``no_``."""
 
 
-def report_unmodelled(device: Device, ledger: Ledger) -> None:
+def report_unmodelled(device: Device, ledger: LineCoverage) -> None:
     """Remove the status "used" from the lines whose settings the simulation ignores."""
     keys = dict.fromkeys(unmodelled_keys(device))
-    used = [line for line in ledger.lines if ledger.fate(line) is Fate.USED] if keys else []
+    used = [line for line in ledger.lines if ledger.fate(line) is LineStatus.USED] if keys else []
     for key in keys:
         setting = UNMODELLED.get(key.removeprefix("no_"))
         if setting is None:
@@ -144,7 +149,7 @@ def report_unmodelled(device: Device, ledger: Ledger) -> None:
             is_off = line.text.split()[0] in {"no", "undo"}
             impact = Impact.ON_CHANGE if is_off else setting.impact
             is_shared = len(ledger.clauses(line)) > 1  # the line's other settings are still used
-            if impact is Impact.UNMODELLED or (not is_shared and ledger.fate(line) is Fate.USED):
+            if impact is Impact.UNMODELLED or (not is_shared and ledger.fate(line) is LineStatus.USED):
                 ledger.assess(line, impact, f"{setting.feature} is not modelled")
                 ledger.set_topic(line, setting.topic)
 

@@ -13,15 +13,15 @@ from multicast_harness.ingest.configs.base.model import (
     Groups,
     Port,
     Ring,
-    Routed,
+    RoutedInterface,
     Settings,
     State,
     Tunnel,
     Vlan,
     state,
 )
-from multicast_harness.ingest.configs.base.ports import written
-from multicast_harness.ingest.configs.base.vlan_ranges import ranges
+from multicast_harness.ingest.configs.base.ports import format_port_list
+from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges
 
 _DATA = dict[str, object]
 _NAMED = frozenset({"name", "number", "is_derived", "is_transport_set"})
@@ -37,7 +37,7 @@ def device_data(device: Device) -> _DATA:
         "model": device.product,
         "host": device.host or "unknown",
         "vlans": [_vlan(vlan) for _, vlan in sorted(device.vlans.items())],
-        "vlans_named": ranges(undeclared),
+        "vlans_named": format_ranges(undeclared),
         "snooping": feature_data(device.snooping),
         "querier": feature_data(device.querier),
         "static_groups": _static_groups(device),
@@ -100,13 +100,13 @@ def _vlan(vlan: Vlan) -> _DATA:
             "name": vlan.name,
             "mtu": vlan.mtu,
             "down": vlan.is_down,
-            "tagged": written(vlan.tagged),
-            "untagged": written(vlan.untagged),
+            "tagged": format_port_list(vlan.tagged),
+            "untagged": format_port_list(vlan.untagged),
         }
     )
 
 
-def _routed(interface: Routed) -> _DATA:
+def _routed(interface: RoutedInterface) -> _DATA:
     first = {
         "if": interface.name,
         "vlan": interface.vlan,
@@ -115,8 +115,8 @@ def _routed(interface: Routed) -> _DATA:
         "down": interface.is_down,
     }
     asks = {
-        "querier": "enabled" if interface.asks else "",
-        "mld_querier": "enabled" if interface.asks_mld else "",
+        "querier": "enabled" if interface.is_igmp_querier else "",
+        "mld_querier": "enabled" if interface.is_mld_querier else "",
     }
     rest = {
         "mtu": interface.mtu,

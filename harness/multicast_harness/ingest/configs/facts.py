@@ -12,14 +12,14 @@ from multicast_harness._secrets import redact, redact_lines
 from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
 from multicast_harness.diagnostics.diagnosis.facts import Fact, Family, Place, Snooping, TrunkLacks
 from multicast_harness.ingest.configs._host_facts import cluster_facts, host_facts
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.base.model import Device, Feature, Port, State
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans as listed
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.outputs.base._log_lines import is_log_line
 from multicast_harness.ingest.outputs.base._symptoms import NOT_UNDERSTOOD, is_prose
-from multicast_harness.ingest.outputs.base.text import Line, prompt
-from multicast_harness.ingest.outputs.read import Reading, Section
+from multicast_harness.ingest.outputs.base.text import Line, parse_prompt
+from multicast_harness.ingest.outputs.read import ParsedOutput, Section
 
 _MIN_USED = 3
 """A text with fewer used lines is a fragment, or output that resembles a configuration."""
@@ -39,7 +39,7 @@ _UNUSED = re.compile(r"\b(?:spare|unused|free|not (?:in use|used)|disabled|reser
 _DISPLAY_COMMAND = re.compile(r"(?:sh(?:ow?)?|dis(?:play)?|term\w*|cat) |$")
 
 
-def with_configuration(reading: Reading, found: Configuration | None) -> Reading:
+def with_configuration(reading: ParsedOutput, found: Configuration | None) -> ParsedOutput:
     """Return a reading with the facts of a configuration that was parsed from the same text.
 
     Command output in the text is kept. ``ingest.outputs.read.read`` already adds the configurations that it
@@ -51,10 +51,12 @@ def with_configuration(reading: Reading, found: Configuration | None) -> Reading
 
 
 def _used(found: Configuration) -> list[Line]:
-    return [line for line, fate, _ in found.ledger if fate is Fate.USED]
+    return [line for line, fate, _ in found.ledger if fate is LineStatus.USED]
 
 
-def _merge(reading: Reading, found: Iterable[tuple[Configuration, Sequence[Line], bool]]) -> Reading:
+def _merge(
+    reading: ParsedOutput, found: Iterable[tuple[Configuration, Sequence[Line], bool]]
+) -> ParsedOutput:
     """Add configurations to a reading.
 
     Each comes with the lines of the text that it was parsed from, and a flag that marks a fragment.
@@ -74,7 +76,7 @@ def _merge(reading: Reading, found: Iterable[tuple[Configuration, Sequence[Line]
             line = lines[parsed.number - 1]
             if line.number in output or is_log_line(line.text):
                 continue
-            if fate is not Fate.NOT_UNDERSTOOD or _is_display_command(line):
+            if fate is not LineStatus.NOT_UNDERSTOOD or _is_display_command(line):
                 unknown.pop(line.number, None)
                 settled.add(line.number)
             elif note or (section.first <= line.number <= section.last and not is_prose(line.text)):
@@ -100,7 +102,7 @@ def _spanned(sections: Iterable[Section]) -> set[int]:
 
 
 def _is_display_command(line: Line) -> bool:
-    typed = prompt(line.text)
+    typed = parse_prompt(line.text)
     return typed is not None and _DISPLAY_COMMAND.match(typed.command) is not None
 
 
@@ -242,7 +244,9 @@ def _in_vlan(feature: Feature, vlan: int | None) -> State:
 def _has_querier(device: Device, vlan: int | None) -> bool | None:
     """Return whether the snooping querier or a router interface sends queries in the VLAN."""
     if any(
-        interface.asks for interface in device.routed.values() if vlan is not None and interface.vlan == vlan
+        interface.is_igmp_querier
+        for interface in device.routed.values()
+        if vlan is not None and interface.vlan == vlan
     ):
         return True
     return _in_vlan(device.querier, vlan).is_on
@@ -255,7 +259,7 @@ def _interval_s(device: Device, vlan: int | None) -> float | None:
         if (
             vlan is not None
             and interface.vlan == vlan
-            and interface.asks
+            and interface.is_igmp_querier
             and isinstance(interval, int | float)
         ):
             return float(interval)

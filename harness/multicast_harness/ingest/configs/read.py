@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from multicast_harness.ingest.configs._split import UNNAMED, split
 from multicast_harness.ingest.configs._unmodelled import report_unmodelled
 from multicast_harness.ingest.configs.base._classify import classify
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.linux import hosts
@@ -30,7 +30,7 @@ from multicast_harness.ingest.configs.switches import (
     procurve,
     routeros,
 )
-from multicast_harness.ingest.outputs.base.text import Line, lines_of, prompt
+from multicast_harness.ingest.outputs.base.text import Line, numbered_lines, parse_prompt
 
 PLATFORMS: tuple[Platform, ...] = (
     *cisco.PLATFORMS,
@@ -63,25 +63,25 @@ class Configuration:
 
     platform: Platform
     device: Device
-    ledger: Ledger
+    ledger: LineCoverage
 
 
-def recognise(text: str) -> Platform | None:
+def detect_platform(text: str) -> Platform | None:
     """Return the platform that best matches a text, or None if none matches."""
-    best = max(PLATFORMS, key=lambda platform: platform.likeness(text))
-    if best.likeness(text):
+    best = max(PLATFORMS, key=lambda platform: platform.match_score(text))
+    if best.match_score(text):
         return best
     return next(iter(PLATFORMS)) if _LIKE_CISCO.search(text) else None
 
 
 def read(text: str, source: str = "", platform: str = "") -> Configuration | None:
     """Parse a configuration, detecting the platform unless it is given. Return None if detection fails."""
-    return _read_lines(lines_of(text), source, platform)
+    return _read_lines(numbered_lines(text), source, platform)
 
 
 def read_all(text: str, source: str = "", platform: str = "") -> tuple[Configuration, ...]:
     """Read every configuration of a text. A terminal log can contain those of several switches."""
-    lines = lines_of(text)
+    lines = numbered_lines(text)
     parts = list(split(lines))
     if len(parts) > 1 and (switches := _read_parts(parts, source, platform)):
         return switches
@@ -108,13 +108,13 @@ def _read_parts(parts: Iterable[Sequence[Line]], source: str, platform: str) -> 
 
 def _read_lines(lines: Sequence[Line], source: str, platform: str) -> Configuration | None:
     plain = "\n".join(line.text for line in lines)
-    found = next((candidate for candidate in PLATFORMS if candidate.name == platform), None) or recognise(
-        plain
-    )
+    found = next(
+        (candidate for candidate in PLATFORMS if candidate.name == platform), None
+    ) or detect_platform(plain)
     if found is None:
         return None
     device = Device(platform=found.name, header=found.header, packet=found.packet)
-    ledger = Ledger(source=source, lines=lines)
+    ledger = LineCoverage(source=source, lines=lines)
     found.read(ledger, device)
     if found.profile:
         report_unmodelled(device, ledger)
@@ -128,7 +128,7 @@ def _read_lines(lines: Sequence[Line], source: str, platform: str) -> Configurat
 
 def _prompted(lines: Iterable[Line]) -> str:
     """Return the switch name from the first prompt with a known command, or an empty string."""
-    typed = (parsed for line in lines if (parsed := prompt(line.text)) is not None)
+    typed = (parsed for line in lines if (parsed := parse_prompt(line.text)) is not None)
     return next(
         (entry.host for entry in typed if _TYPED.match(entry.command) and not UNNAMED.fullmatch(entry.host)),
         "",

@@ -17,7 +17,7 @@ from multicast_harness.errors import ScenarioError
 from multicast_harness.scenario.cluster_config import keys
 from multicast_harness.scenario.cluster_config.cluster_conf import Element, elements
 from multicast_harness.scenario.cluster_config.sections import Entry, Section, parse
-from multicast_harness.scenario.source.decoding import as_typed
+from multicast_harness.scenario.source.decoding import normalise_pasted_text
 
 _FILE = Path("cluster")
 _OMITTED = frozenset({"logging", "uidgid", "aisexec", "fence", "unfence", "fencedevices", "rm"})
@@ -41,7 +41,7 @@ def without_secrets(text: str) -> str:
 
     XML that cannot be parsed yields an empty string.
     """
-    text = as_typed(text.replace("\r\n", "\n").replace("\r", "\n"))
+    text = normalise_pasted_text(text.replace("\r\n", "\n").replace("\r", "\n"))
     start = _XML_START.search(text)
     if start is None:
         return "\n".join(_section_lines(parse(text, _FILE, []), ""))

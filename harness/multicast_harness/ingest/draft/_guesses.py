@@ -6,17 +6,17 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._port_usage import SPARE, interfaces
 from multicast_harness.ingest.draft._site import Site
-from multicast_harness.ingest.draft.attachment_points import doubt
+from multicast_harness.ingest.draft.attachment_points import vlan_mismatch_warning
 from multicast_harness.ingest.draft.bonds import bond
 from multicast_harness.ingest.draft.cabling import unclaimed_sources
 from multicast_harness.ingest.draft.evidence import Neighbour
 from multicast_harness.ingest.draft.model import GUESSED_BOND_MEMBERS, GUESSED_VLAN, NO_CLUSTER, DraftNode
-from multicast_harness.ingest.draft.names import speaks_of
-from multicast_harness.ingest.draft.switch_settings import of_vlan
+from multicast_harness.ingest.draft.names import mentions
+from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.ingest.draft.uplinks import is_host
 
 _GUESS = AssumptionKind.GUESS
@@ -68,7 +68,7 @@ def _unused_files(site: Site) -> Iterator[Assumption]:
             lines = (
                 line
                 for line, fate, _ in ledger
-                if fate is Fate.NOT_UNDERSTOOD and not ledger.is_decided(line)
+                if fate is LineStatus.NOT_UNDERSTOOD and not ledger.is_decided(line)
             )
             for line in islice(lines, 1):
                 reason = "the file contains text that was not understood"
@@ -89,7 +89,7 @@ def _node(site: Site, node: DraftNode, cluster: Configuration | None) -> Iterato
     uplink = site.uplinks[node.name]
     places = [place for place in site.places[node.name] if place.vlan == node.vlan] or site.places[node.name]
     port = places[0].lag or places[0].port
-    reasons = [doubt(place, node.name, uplink, site.vlan) for place in places]
+    reasons = [vlan_mismatch_warning(place, node.name, uplink, site.vlan) for place in places]
     if (bonded := bond(node.name, uplink, places, (node.on,))) is not None:
         reasons.extend(bonded.remarks)
         if bonded.as_one:
@@ -104,7 +104,7 @@ def _node(site: Site, node: DraftNode, cluster: Configuration | None) -> Iterato
 
 
 def _has_querier(site: Site) -> bool:
-    return any(of_vlan(device, site.vlan).get("querier") for device in site.devices.values())
+    return any(vlan_settings(device, site.vlan).get("querier") for device in site.devices.values())
 
 
 def _unknown_neighbours(site: Site) -> Iterator[Assumption]:
@@ -116,7 +116,7 @@ def _unknown_neighbours(site: Site) -> Iterator[Assumption]:
             description = interface.port.description
             if name in used or interface.port.lag or not (interface.is_trunk and interface.is_up):
                 continue
-            is_known = any(speaks_of(description, other) for other in known) or SPARE.match(description)
+            is_known = any(mentions(description, other) for other in known) or SPARE.match(description)
             if not is_known and interface.forwards(site.vlan or 0):
                 reason = f"the trunk carries VLAN {site.vlan} to an unknown device, which may have a querier"
                 yield site.assume(_GUESS, reason, switch, name)
@@ -127,6 +127,6 @@ def _in_file(
 ) -> Assumption:
     """Return an assumption about a file, at the first line that names the node."""
     names = () if node is None else tuple(filter(None, (node.name, node.address)))
-    lines = (line for line, fate, _ in configuration.ledger if fate is Fate.USED)
-    number = next((line.number for line in lines if any(speaks_of(line.text, name) for name in names)), 0)
+    lines = (line for line, fate, _ in configuration.ledger if fate is LineStatus.USED)
+    number = next((line.number for line in lines if any(mentions(line.text, name) for name in names)), 0)
     return Assumption(kind=kind, file=configuration.ledger.source, line=number, reason=reason)

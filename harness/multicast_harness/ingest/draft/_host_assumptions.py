@@ -11,12 +11,12 @@ from ipaddress import IPv4Interface
 
 from multicast_harness.assumptions import SHARED_QUERIER_STATE, Assumption, AssumptionKind, AssumptionTopic
 from multicast_harness.ingest.configs.base.model import (
-    USUAL_MTU,
+    STANDARD_MTU,
     Bridge,
     Device,
     Feature,
     Port,
-    Routed,
+    RoutedInterface,
     State,
 )
 from multicast_harness.ingest.configs.linux.links import OVS, vlan_list
@@ -25,7 +25,7 @@ from multicast_harness.ingest.draft._host_settings import unconsumed_settings
 from multicast_harness.ingest.draft.bonds import bond
 from multicast_harness.ingest.draft.model import DraftNode
 from multicast_harness.ingest.draft.mtus import _of as _interface_mtu
-from multicast_harness.ingest.draft.uplinks import Uplink, is_in
+from multicast_harness.ingest.draft.uplinks import Uplink, is_in_subnet
 
 _NOT_MODELLED, _STAND_IN, _GUESS = AssumptionKind.NOT_MODELLED, AssumptionKind.STAND_IN, AssumptionKind.GUESS
 _CONTROL = AssumptionTopic.MULTICAST_CONTROL
@@ -81,13 +81,13 @@ def _addresses(path: HostPath, node: DraftNode, subnet: str) -> Iterator[Assumpt
         )
         yield path.assume(_NOT_MODELLED, reason, way.interface, _ADDRESS)
     for name, texts in addresses.items():
-        if name != way.interface and any(is_in(text.partition("/")[0], own) for text in texts):
+        if name != way.interface and any(is_in_subnet(text.partition("/")[0], own) for text in texts):
             reason = f"{name} also has an address in the cluster's subnet, so cluster traffic may use it"
             yield path.assume(_NOT_MODELLED, reason, name, _ADDRESS)
 
 
 def _interface_addresses(device: Device) -> Iterator[tuple[str, list[str]]]:
-    interfaces: dict[str, Bridge | Routed] = {**device.routed, **device.bridges}
+    interfaces: dict[str, Bridge | RoutedInterface] = {**device.routed, **device.bridges}
     for name, interface in interfaces.items():
         yield name, [interface.address, *str(interface.settings.get("other_addresses", "")).split(", ")]
 
@@ -294,9 +294,9 @@ def _tunnels(path: HostPath) -> Iterator[Assumption]:
 
 def _mtus(path: HostPath, node: DraftNode) -> Iterator[Assumption]:
     """Yield the interfaces whose MTU is below the one that the model uses for the whole node."""
-    modelled = node.mtu or USUAL_MTU
+    modelled = node.mtu or STANDARD_MTU
     for name in path.interfaces:
-        mtu = _interface_mtu(path.device, name) or (USUAL_MTU if name == path.layers[-1] else modelled)
+        mtu = _interface_mtu(path.device, name) or (STANDARD_MTU if name == path.layers[-1] else modelled)
         if mtu < modelled:
             reason = (
                 f"{name} has an MTU of {mtu}, but the model lets the node send packets of {modelled} bytes"

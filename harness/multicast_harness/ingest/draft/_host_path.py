@@ -8,7 +8,7 @@ from fnmatch import fnmatchcase
 from functools import cached_property
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.base.model import Bridge, Device, VlanInterface
 from multicast_harness.ingest.configs.linux._decisions import OTHER_HOST, UNKNOWN_COMMAND, UNKNOWN_TEXT
 from multicast_harness.ingest.configs.linux.links import OVS
@@ -87,8 +87,8 @@ class HostPath:
         previous = ""
         for line, fate, note in self._ledger:
             subjects = self._ledger.subjects(line)
-            if fate is not Fate.NOT_UNDERSTOOD or (subjects and not any(map(self.includes, subjects))):
-                previous = previous if fate is Fate.WITHOUT_INFLUENCE else ""
+            if fate is not LineStatus.NOT_UNDERSTOOD or (subjects and not any(map(self.includes, subjects))):
+                previous = previous if fate is LineStatus.WITHOUT_INFLUENCE else ""
                 continue
             if note != UNKNOWN_TEXT and not note.startswith(OTHER_HOST):
                 yield self._at(line, AssumptionKind.NOT_PARSED, note or "this line was not understood")
@@ -141,7 +141,7 @@ class HostPath:
     def _used_lines(self) -> dict[str, list[Line]]:
         found: dict[str, list[Line]] = {}
         for line, fate, _ in self._ledger:
-            for name in self._ledger.subjects(line) if fate is Fate.USED else ():
+            for name in self._ledger.subjects(line) if fate is LineStatus.USED else ():
                 found.setdefault(name, []).append(line)
         return found
 

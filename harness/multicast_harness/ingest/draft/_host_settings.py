@@ -14,7 +14,7 @@ from multicast_harness.ingest.configs.base.line_coverage import topic_of_keyword
 from multicast_harness.ingest.configs.base.model import (
     Bridge,
     Port,
-    Routed,
+    RoutedInterface,
     Settings,
     State,
     Value,
@@ -22,7 +22,7 @@ from multicast_harness.ingest.configs.base.model import (
 )
 from multicast_harness.ingest.draft._host_path import HostPath
 from multicast_harness.ingest.draft.bonds import bond
-from multicast_harness.ingest.draft.bridges import behind_bridge
+from multicast_harness.ingest.draft.bridges import attach_to_bridge
 from multicast_harness.ingest.draft.model import DraftNode
 
 _DEFAULTS: Mapping[str, Collection[Value]] = {
@@ -129,15 +129,15 @@ def _of_bridge(path: HostPath, node: DraftNode, bridge: Bridge) -> Iterator[Assu
     if bridge.snooping.is_on is False:
         without_effect.add("flood_unknown")
     if bridge is path.way.bridge:
-        drafted = behind_bridge(node, path.way)
+        drafted = attach_to_bridge(node, path.way)
         for key in bridge.settings:
             changed = replace(bridge, settings=_without(bridge.settings, key))
-            if behind_bridge(node, replace(path.way, bridge=changed)) != drafted:
+            if attach_to_bridge(node, replace(path.way, bridge=changed)) != drafted:
                 without_effect.add(key)
     yield from _report(path, bridge.name, bridge.settings, without_effect)
 
 
-def _consumed_by_bond(path: HostPath, interface: Port | Routed) -> set[str]:
+def _consumed_by_bond(path: HostPath, interface: Port | RoutedInterface) -> set[str]:
     """Return the keys of a bond's settings that the draft includes or that have no effect."""
     way = path.way
     if way.bond is None or interface is not way.bond:
@@ -168,7 +168,7 @@ def _report(
 
 
 def _unknown_fields(
-    path: HostPath, interface: Bridge | Port | Routed | VlanInterface
+    path: HostPath, interface: Bridge | Port | RoutedInterface | VlanInterface
 ) -> Iterator[Assumption]:
     blank = type(interface)(name=interface.name)
     for field in fields(interface):

@@ -18,7 +18,7 @@ from typing import Any
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._redaction import redacted_lines
-from multicast_harness.ingest.draft.names import file_of
+from multicast_harness.ingest.draft.names import base_name
 
 _HEADING = "# The lines below let mcast import recognise your edits. Do not change them."
 _LINE = re.compile(r"^[ \t]*# imported ([0-9a-f]{8}):((?: [0-9a-f]{8})+)[ \t]*(?:\n|\Z)", re.MULTILINE)
@@ -182,8 +182,8 @@ def _sources(
 def _identity(configuration: Configuration) -> str:
     device, file = configuration.device, configuration.ledger.source
     if configuration.platform.profile:
-        return device.host or file_of(file)
-    return f"{device.host}/{file_of(file)}" if device.host or device.cluster else file
+        return device.host or base_name(file)
+    return f"{device.host}/{base_name(file)}" if device.host or device.cluster else file
 
 
 def _sections(lines: Mapping[int, str]) -> Iterator[tuple[int, str]]:

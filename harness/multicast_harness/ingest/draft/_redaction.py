@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from multicast_harness._secrets import HIDDEN, redact, redact_lines
 from multicast_harness.assumptions import Assumption
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft.model import Draft
 
@@ -29,7 +29,7 @@ _PUNCTUATION = "\"'()[]<>,;:*="
 _QUOTED = re.compile(r"""(?<!\w)(['"])(.+?)(?:\1(?!\w)|$)""")
 
 
-def redacted_lines(ledger: Ledger) -> dict[int, str]:
+def redacted_lines(ledger: LineCoverage) -> dict[int, str]:
     """Return the redacted text of each line of a configuration, by line number."""
     texts = redact_lines(line.text for line in ledger.lines)
     return {line.number: text for line, text in zip(ledger.lines, texts, strict=True)}

@@ -12,14 +12,14 @@ from typing import Any
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.errors import Problem, ScenarioError
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._yaml_edit import KeyPath
 from multicast_harness.ingest.draft.addresses import _written
 from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch
-from multicast_harness.ingest.draft.names import file_of, name_of
+from multicast_harness.ingest.draft.names import base_name, to_scenario_name
 from multicast_harness.ingest.draft.text import _flow
-from multicast_harness.ingest.draft.uplinks import is_in
+from multicast_harness.ingest.draft.uplinks import is_in_subnet
 
 _MAX_ASSUMPTIONS = 1000
 _MAX_TEXT = 200
@@ -28,7 +28,7 @@ _WIDEST_PREFIX = 8
 _OPTIONAL_NODE_FIELDS: Mapping[str, Any] = {"address": "", "mtu": None, "port_mtu": None}
 
 
-def fitted(draft: Draft, configurations: Sequence[Configuration]) -> Draft:
+def fit_to_scenario(draft: Draft, configurations: Sequence[Configuration]) -> Draft:
     """Return a draft whose subnet contains all nodes, and whose assumptions fit into a scenario file.
 
     Raises ScenarioError if two devices have the same name.
@@ -43,11 +43,11 @@ def fitted(draft: Draft, configurations: Sequence[Configuration]) -> Draft:
 
 
 def _with_common_subnet(draft: Draft, configurations: Sequence[Configuration]) -> Draft:
-    outside = [node for node in draft.nodes if node.address and not is_in(node.address, draft.subnet)]
+    outside = [node for node in draft.nodes if node.address and not is_in_subnet(node.address, draft.subnet)]
     if not outside or not draft.subnet:
         return draft
     subnet = IPv4Network(draft.subnet)
-    addresses = [IPv4Address(node.address) for node in outside if is_in(node.address, "0.0.0.0/0")]
+    addresses = [IPv4Address(node.address) for node in outside if is_in_subnet(node.address, "0.0.0.0/0")]
     while subnet.prefixlen > _WIDEST_PREFIX and not all(address in subnet for address in addresses):
         subnet = subnet.supernet()
     if not addresses or not all(address in subnet for address in addresses):
@@ -84,7 +84,9 @@ def _cut(text: str, length: int = _MAX_TEXT) -> str:
     return text if len(text) <= length else f"{text[: length - 3]}..."
 
 
-def without(draft: Draft, errors: Mapping[KeyPath, str], configurations: Sequence[Configuration]) -> Draft:
+def remove_invalid_values(
+    draft: Draft, errors: Mapping[KeyPath, str], configurations: Sequence[Configuration]
+) -> Draft:
     """Return a draft without the optional values at the paths of some validation errors."""
     for path, message in errors.items():
         repaired, value = _remove(draft, path)
@@ -178,7 +180,7 @@ def locate(
         written = [address for item in configurations for address in _written(item.device)]
         written += [node.address for node in draft.nodes]
         hosts = (address.partition("/")[0] for address in written)
-        text = next((host for host in hosts if is_in(host, draft.subnet)), text)
+        text = next((host for host in hosts if is_in_subnet(host, draft.subnet)), text)
     owners = [item for item in configurations if _is_named(item, name)]
     clusters = [item for item in configurations if item.device.cluster is not None]
     is_switch = path[:2] in {("network", "switches"), ("network", "links")}
@@ -192,14 +194,14 @@ def locate(
 
 
 def _is_named(configuration: Configuration, name: str) -> bool:
-    file = file_of(configuration.ledger.source)
-    own = name_of(configuration.device.host) or name_of(file.rpartition(".")[0] or file)
+    file = base_name(configuration.ledger.source)
+    own = to_scenario_name(configuration.device.host) or to_scenario_name(file.rpartition(".")[0] or file)
     return bool(own) and (name == own or (not configuration.platform.profile and name.startswith(f"{own}-")))
 
 
 def _line_with(configuration: Configuration, values: Iterable[str]) -> int:
     """Return the last used line that contains one of the values, or 0. A plain number must be unique."""
-    used = [line for line, fate, _ in configuration.ledger if fate is Fate.USED]
+    used = [line for line, fate, _ in configuration.ledger if fate is LineStatus.USED]
     for value in values:
         pattern = re.compile(rf"(?:(?<![\w./-])|(?<=lan)){re.escape(value)}(?![\w.-])")
         found = [line.number for line in used if pattern.search(line.text)]

@@ -9,7 +9,7 @@ import re
 from collections.abc import Sequence
 from itertools import takewhile
 
-from multicast_harness.ingest.draft.evidence import Reading, onward
+from multicast_harness.ingest.draft.evidence import ParsedOutput, lines_from
 from multicast_harness.ingest.draft.rule_texts import reading
 from multicast_harness.ingest.outputs.base.text import Line
 
@@ -25,10 +25,10 @@ _PROXMOX = re.compile(
 )
 
 
-def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
+def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
     """Read one listing or file, without its comments and disabled rules."""
     tool, form = ("ebtables", _EBTABLES) if lines[first].text.startswith("Bridge") else (PROXMOX, _PROXMOX)
-    taken = list(takewhile(lambda line: form.match(line.text), onward(lines, first)))
+    taken = list(takewhile(lambda line: form.match(line.text), lines_from(lines, first)))
     used = [line for line in taken if line.text.strip()[:1] not in {"", "#", "|"}]
     texts = tuple(line.text.partition("#")[0].strip() for line in used)
     return reading(len(taken), used, texts, host, source, tool)

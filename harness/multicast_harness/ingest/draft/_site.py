@@ -12,11 +12,11 @@ from multicast_harness._secrets import redact
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
-from multicast_harness.ingest.draft.attachment_points import Place
-from multicast_harness.ingest.draft.cabling import Cabling
-from multicast_harness.ingest.draft.links import CableEnd, cable_ends
+from multicast_harness.ingest.draft.attachment_points import AttachmentPoint
+from multicast_harness.ingest.draft.cabling import DiscoveredLinks
+from multicast_harness.ingest.draft.links import SwitchLinkEnd, switch_link_ends
 from multicast_harness.ingest.draft.model import DraftLink, DraftNode
-from multicast_harness.ingest.draft.names import file_of, name_of
+from multicast_harness.ingest.draft.names import base_name, to_scenario_name
 from multicast_harness.ingest.draft.static_ports import Neighbours
 from multicast_harness.ingest.draft.uplinks import Uplink
 from multicast_harness.ingest.outputs.base.text import Line
@@ -31,10 +31,10 @@ class Site:
 
     files: Sequence[Configuration]
     switches: Mapping[str, Configuration]
-    cables: Cabling
+    cables: DiscoveredLinks
     vlan: int | None
     nodes: Sequence[DraftNode]
-    places: Mapping[str, Sequence[Place]]
+    places: Mapping[str, Sequence[AttachmentPoint]]
     uplinks: Mapping[str, Uplink | None]
     links: Sequence[DraftLink]
     neighbours: Mapping[str, Neighbours]
@@ -45,9 +45,9 @@ class Site:
         return {name: configuration.device for name, configuration in self.switches.items()}
 
     @cached_property
-    def link_ends(self) -> tuple[CableEnd, ...]:
+    def link_ends(self) -> tuple[SwitchLinkEnd, ...]:
         """The ports that are known to connect two switches."""
-        return tuple(cable_ends(self.devices, self.cables))
+        return tuple(switch_link_ends(self.devices, self.cables))
 
     @property
     def has_guesses(self) -> bool:
@@ -100,8 +100,8 @@ def named_switches(configurations: Iterable[Configuration]) -> dict[str, Configu
     switches: dict[str, Configuration] = {}
     taken: Counter[str] = Counter()
     for number, switch in enumerate((found for found in configurations if found.platform.profile), 1):
-        stem = file_of(switch.ledger.source).rpartition(".")[0]
-        name = name_of(switch.device.host) or name_of(stem) or f"sw{number}"
+        stem = base_name(switch.ledger.source).rpartition(".")[0]
+        name = to_scenario_name(switch.device.host) or to_scenario_name(stem) or f"sw{number}"
         taken[name] += 1
         switches[name if taken[name] == 1 else f"{name}-{taken[name]}"] = switch
     return switches

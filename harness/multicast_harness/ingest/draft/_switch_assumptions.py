@@ -7,15 +7,15 @@ from itertools import combinations
 
 from multicast_harness.assumptions import Assumption, AssumptionKind, AssumptionTopic
 from multicast_harness.ingest.configs._unmodelled import PER_PORT
-from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger, vlan_subject
-from multicast_harness.ingest.configs.base.model import Device, Port, Routed, State
-from multicast_harness.ingest.configs.base.ports import listed
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus, vlan_subject
+from multicast_harness.ingest.configs.base.model import Device, Port, RoutedInterface, State
+from multicast_harness.ingest.configs.base.ports import parse_port_list
 from multicast_harness.ingest.draft._port_usage import KNOWN_MODES, SPARE, Interface, interfaces
 from multicast_harness.ingest.draft._redaction import redacted_lines
 from multicast_harness.ingest.draft._site import Site, quote
-from multicast_harness.ingest.draft.names import port_called, speaks_of
+from multicast_harness.ingest.draft.names import find_port, mentions
 from multicast_harness.ingest.draft.ports import DEFAULT_VLAN, carries
-from multicast_harness.ingest.draft.switch_settings import of_vlan
+from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.ingest.outputs.base.text import Line
 
 _NOT_MODELLED = AssumptionKind.NOT_MODELLED
@@ -45,7 +45,7 @@ def _peers(site: Site, switch: str) -> dict[str, str]:
     """Return the node or switch that each port leads to, including ports that are shut down or routed."""
     device = site.devices[switch]
     names = (*(node.name for node in site.nodes), *(name for name in site.switches if name != switch))
-    inactive: list[Port | Routed] = [
+    inactive: list[Port | RoutedInterface] = [
         *(
             port
             for port in (*device.ports.values(), *device.lags.values())
@@ -53,7 +53,7 @@ def _peers(site: Site, switch: str) -> dict[str, str]:
         ),
         *(routed for routed in device.routed.values() if routed.vlan is None),
     ]
-    peers = {port.name: name for port in inactive for name in names if speaks_of(port.description, name)}
+    peers = {port.name: name for port in inactive for name in names if mentions(port.description, name)}
     for node in site.nodes:
         places = [place for place in site.places[node.name] if place.vlan == node.vlan]
         for place in (place for place in places if place.switch == switch):
@@ -115,7 +115,7 @@ def _multicast(site: Site, switch: str) -> Iterator[Assumption]:
     """Yield the snooping and querier settings that the draft omits or completes."""
     device, vlan = site.devices[switch], site.vlan
     subject = "" if vlan is None else vlan_subject(vlan)
-    settings = of_vlan(device, vlan, site.neighbours.get(switch, {}))
+    settings = vlan_settings(device, vlan, site.neighbours.get(switch, {}))
     if "snooping" not in settings and device.snooping.state.is_on is None:
         reason = (
             f"the file does not specify whether snooping is enabled on {switch}; using the platform default"
@@ -148,11 +148,11 @@ def _static_entries(site: Site, switch: str) -> Iterator[Assumption]:
         return
 
     def is_omitted(name: str) -> bool:
-        port = port_called(device, name)
+        port = find_port(device, name)
         return port is None or port.name not in known
 
     router_ports = str({**device.snooping.settings, **(own.settings if own else {})}.get("router_ports", ""))
-    if router_ports and any(map(is_omitted, listed(router_ports) or router_ports.split(", "))):
+    if router_ports and any(map(is_omitted, parse_port_list(router_ports) or router_ports.split(", "))):
         reason = "the static router port leads to a device that is not part of the scenario"
         yield site.assume(_NOT_MODELLED, reason, switch, "", "mrouter|multicast-router|router-port")
     for entry in device.static_groups:
@@ -165,7 +165,7 @@ def _ignored_lines(site: Site, switch: str, peers: dict[str, str]) -> Iterator[A
     """Yield the lines that were not understood, except those that only concern unrelated ports or VLANs."""
     configuration = site.switches[switch]
     ledger, vlan = configuration.ledger, site.vlan or DEFAULT_VLAN
-    ignored = [(line, note) for line, fate, note in ledger if fate is Fate.NOT_UNDERSTOOD]
+    ignored = [(line, note) for line, fate, note in ledger if fate is LineStatus.NOT_UNDERSTOOD]
     if not ignored:
         return
     related = {vlan_subject(vlan), *peers}
@@ -190,7 +190,7 @@ def _ignored_lines(site: Site, switch: str, peers: dict[str, str]) -> Iterator[A
         ).with_topic(ledger.topic(line))
 
 
-def _rank(ledger: Ledger, line: Line) -> int:
+def _rank(ledger: LineCoverage, line: Line) -> int:
     """Sort the settings of ports and VLANs first, because a summary shows the first line of each reason."""
     is_in_interface = any(
         "".join(clause.context[:1]).startswith("interface") for clause in ledger.clauses(line)

@@ -13,7 +13,7 @@ from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft.model import DraftNode
-from multicast_harness.ingest.draft.uplinks import is_in
+from multicast_harness.ingest.draft.uplinks import is_in_subnet
 
 _DEFAULT_PREFIX = 24
 _FIRST_ASSIGNED_HOST = 101
@@ -33,12 +33,12 @@ def subnet_of(found: Sequence[Configuration], vlan: int | None, nodes: Iterable[
     address = next(iter(nodes), "") or next(_queriers(found, vlan), "")
     for configuration in found:
         for written in _written(configuration.device):
-            if address and is_in(address, written):
+            if address and is_in_subnet(address, written):
                 return str(IPv4Interface(written).network)
     return str(IPv4Interface(f"{address}/{_DEFAULT_PREFIX}").network) if address else ""
 
 
-def of_switches(devices: Mapping[str, Device], vlan: int | None, subnet: str) -> frozenset[str]:
+def switch_addresses(devices: Mapping[str, Device], vlan: int | None, subnet: str) -> frozenset[str]:
     """Return the switch addresses in the VLAN, omitting shared addresses such as those of gateways."""
     routed = [
         interface
@@ -47,7 +47,9 @@ def of_switches(devices: Mapping[str, Device], vlan: int | None, subnet: str) ->
         if interface.vlan == vlan
     ]
     found = Counter(interface.address.partition("/")[0] for interface in routed)
-    return frozenset(address for address, count in found.items() if count == 1 and is_in(address, subnet))
+    return frozenset(
+        address for address, count in found.items() if count == 1 and is_in_subnet(address, subnet)
+    )
 
 
 def with_addresses(

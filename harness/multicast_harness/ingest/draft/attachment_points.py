@@ -6,14 +6,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness.ingest.configs.base.model import Device, Port
-from multicast_harness.ingest.draft.cabling import Cabling
-from multicast_harness.ingest.draft.names import speaks_of
-from multicast_harness.ingest.draft.ports import DEFAULT_VLAN, every_port, vlan_of_host
+from multicast_harness.ingest.draft.cabling import DiscoveredLinks
+from multicast_harness.ingest.draft.names import mentions
+from multicast_harness.ingest.draft.ports import DEFAULT_VLAN, active_switch_ports, vlan_of_host
 from multicast_harness.ingest.draft.uplinks import Uplink
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Place:
+class AttachmentPoint:
     """A node's link at a switch, with its VLAN there. ``why`` cites the source line.
 
     ``lag`` is the LAG that contains the port. If the source refers to the whole LAG, ``port`` is None.
@@ -30,11 +30,11 @@ class Place:
     """Whether the trunk carries the cluster's VLAN tagged while the node sends untagged frames."""
 
 
-def places(
-    devices: Mapping[str, Device], cables: Cabling, vlan: int | None, names: Sequence[str]
-) -> tuple[Place, ...]:
+def find_attachment_points(
+    devices: Mapping[str, Device], cables: DiscoveredLinks, vlan: int | None, names: Sequence[str]
+) -> tuple[AttachmentPoint, ...]:
     """Return a node's switch ports, matched by name and address. Neighbour tables take precedence."""
-    found: dict[tuple[str, str], Place] = {}
+    found: dict[tuple[str, str], AttachmentPoint] = {}
     groups: set[tuple[str, str]] = set()
     for place in _seen(devices, cables, vlan, names[0] or names[1]):
         port = place.port or place.lag
@@ -49,7 +49,7 @@ def places(
     return tuple(found.values())
 
 
-def with_tags(place: Place, way: Uplink | None, vlan: int | None) -> Place:
+def with_tags(place: AttachmentPoint, way: Uplink | None, vlan: int | None) -> AttachmentPoint:
     """Move a place to the native VLAN of its trunk if the node is known to send untagged frames."""
     trunk = place.lag or place.port
     if way is None or not way.address or way.vlan is not None or trunk is None or trunk.mode != "trunk":
@@ -59,7 +59,7 @@ def with_tags(place: Place, way: Uplink | None, vlan: int | None) -> Place:
     return replace(place, vlan=native, lacks_tag=True) if is_lost else place
 
 
-def doubt(place: Place, node: str, way: Uplink | None, vlan: int | None) -> str:
+def vlan_mismatch_warning(place: AttachmentPoint, node: str, way: Uplink | None, vlan: int | None) -> str:
     """Return a warning about a port that only appears to be in the VLAN, or else an empty string."""
     port = place.lag or place.port
     if port is None or vlan is None or place.vlan != vlan:
@@ -72,7 +72,7 @@ def doubt(place: Place, node: str, way: Uplink | None, vlan: int | None) -> str:
     return ""
 
 
-def without(place: Place, node: str, vlan: int | None) -> str:
+def missing_vlan_remark(place: AttachmentPoint, node: str, vlan: int | None) -> str:
     """Return the remark for a node's port that does not carry the cluster's VLAN."""
     port = place.port or place.lag
     called = "" if port is None else f"{port.name} on {place.switch}"
@@ -81,12 +81,14 @@ def without(place: Place, node: str, vlan: int | None) -> str:
     return f"{called} connects to {node} but does not carry VLAN {vlan}"
 
 
-def said(switch: str, port: Port) -> str:
+def format_port_description(switch: str, port: Port) -> str:
     """Format the description of a port, prefixed with the port and its switch."""
     return f"{port.name} on {switch}: {port.description}"
 
 
-def _seen(devices: Mapping[str, Device], cables: Cabling, vlan: int | None, name: str) -> Iterator[Place]:
+def _seen(
+    devices: Mapping[str, Device], cables: DiscoveredLinks, vlan: int | None, name: str
+) -> Iterator[AttachmentPoint]:
     for link in cables.cables:
         if link.there.name == name:
             device, port = devices[link.here.name], link.here.port
@@ -94,20 +96,24 @@ def _seen(devices: Mapping[str, Device], cables: Cabling, vlan: int | None, name
 
 
 def _described(
-    devices: Mapping[str, Device], cables: Cabling, vlan: int | None, names: Sequence[str]
-) -> Iterator[Place]:
+    devices: Mapping[str, Device], cables: DiscoveredLinks, vlan: int | None, names: Sequence[str]
+) -> Iterator[AttachmentPoint]:
     """Yield the ports whose descriptions name a node, unless a neighbour table shows another device."""
     for switch, device in devices.items():
-        for port in every_port(device):
-            is_named = any(name and speaks_of(port.description, name) for name in names)
+        for port in active_switch_ports(device):
+            is_named = any(name and mentions(port.description, name) for name in names)
             if is_named and not cables.contradicts(switch, port, names[0] or names[1]):
-                yield _place(device, switch, port, vlan, said(switch, port), port.description)
+                yield _place(
+                    device, switch, port, vlan, format_port_description(switch, port), port.description
+                )
 
 
-def _place(device: Device, switch: str, port: Port | None, vlan: int | None, why: str, text: str) -> Place:
+def _place(
+    device: Device, switch: str, port: Port | None, vlan: int | None, why: str, text: str
+) -> AttachmentPoint:
     if port is None:
-        return Place(switch=switch, vlan=vlan, why=why, said=text)
+        return AttachmentPoint(switch=switch, vlan=vlan, why=why, said=text)
     is_lag = device.lags.get(port.name) is port
     lag = port if is_lag else device.lags.get(port.lag)
     of = vlan_of_host(device, lag or port, vlan)
-    return Place(switch=switch, vlan=of, why=why, port=None if is_lag else port, lag=lag, said=text)
+    return AttachmentPoint(switch=switch, vlan=of, why=why, port=None if is_lag else port, lag=lag, said=text)

@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from multicast_harness.ingest.configs.base.model import Port
-from multicast_harness.ingest.draft.attachment_points import Place
-from multicast_harness.ingest.draft.model import GUESSED_BOND_MEMBERS, Written
-from multicast_harness.ingest.draft.names import speaks_of
+from multicast_harness.ingest.draft.attachment_points import AttachmentPoint
+from multicast_harness.ingest.draft.model import GUESSED_BOND_MEMBERS, ScenarioValue
+from multicast_harness.ingest.draft.names import mentions
 from multicast_harness.ingest.draft.uplinks import Uplink
 from multicast_harness.net.protocols.link_aggregation import HashPolicy
 
@@ -45,7 +45,7 @@ class DraftBond:
     """
 
     mode: str
-    settings: dict[str, Written]
+    settings: dict[str, ScenarioValue]
     ends: tuple[str, ...]
     why: str
     as_one: tuple[str, ...] = ()
@@ -56,11 +56,13 @@ class DraftBond:
 class _MemberLink:
     """A member link at a switch. ``interface`` is the host's member interface, if the input names it."""
 
-    place: Place
+    place: AttachmentPoint
     interface: str = ""
 
 
-def bond(name: str, way: Uplink | None, places: Sequence[Place], guesses: Sequence[str]) -> DraftBond | None:
+def bond(
+    name: str, way: Uplink | None, places: Sequence[AttachmentPoint], guesses: Sequence[str]
+) -> DraftBond | None:
     """Return the bond of a node, or None if it has no bond with at least two links.
 
     ``guesses`` are the switches to use for links whose far end is unknown.
@@ -102,13 +104,13 @@ def _ends(
     return tuple(named.get(name) or next(others, cables[0].place.switch) for name in names)
 
 
-def _member_links(places: Sequence[Place], own: Port | None) -> Iterator[_MemberLink]:
+def _member_links(places: Sequence[AttachmentPoint], own: Port | None) -> Iterator[_MemberLink]:
     """Yield each member link once. A LAG contributes all its members, even those that are not described."""
     members = own.members if own is not None else []
     found = _bond_places(places, own) if own is not None else places
     for place in found:
         if place.port is not None or place.lag is None:
-            named = (name for name in members if speaks_of(place.said, name))
+            named = (name for name in members if mentions(place.said, name))
             yield _MemberLink(place=place, interface=next(named, ""))
     groups = {(place.switch, place.lag.name): (place, place.lag) for place in found if place.lag is not None}
     for place, lag in groups.values():
@@ -116,7 +118,7 @@ def _member_links(places: Sequence[Place], own: Port | None) -> Iterator[_Member
         yield from (_MemberLink(place=place) for _ in range(max(1, len(lag.members)) - known))
 
 
-def _bond_places(places: Sequence[Place], own: Port) -> Sequence[Place]:
+def _bond_places(places: Sequence[AttachmentPoint], own: Port) -> Sequence[AttachmentPoint]:
     """Drop the places that belong to other interfaces, provided the input uses the node's interface names."""
     mine = {own.name, *own.members}
     named = [(place, set(_INTERFACE.findall(place.said))) for place in places]
@@ -135,7 +137,7 @@ def _rank(members: Sequence[str], interface: str) -> int:
     return members.index(interface) if interface in members else len(members)
 
 
-def _settings(own: Port | None, mode: str, members: Sequence[str]) -> Iterator[tuple[str, Written]]:
+def _settings(own: Port | None, mode: str, members: Sequence[str]) -> Iterator[tuple[str, ScenarioValue]]:
     """Yield the bond settings that differ from the defaults."""
     found = own.settings if own is not None else {}
     if mode == "802.3ad" and found.get("lacp_rate") == "fast":
@@ -167,10 +169,10 @@ def _lag_mismatches(called: str, mode: str, cables: Sequence[_MemberLink]) -> It
             yield f"{called} uses {mode} mode, but {lag.name} on {link.place.switch} uses {lag.bundling} mode"
 
 
-def is_of_bond(place: Place, way: Uplink | None) -> bool:
+def is_bond_port(place: AttachmentPoint, way: Uplink | None) -> bool:
     """Return whether a port is known to belong to a node's bond, by interface name or LAG membership."""
     own = way.bond if way is not None else None
     if own is None:
         return False
-    named = any(speaks_of(place.said, name) for name in (own.name, *own.members))
+    named = any(mentions(place.said, name) for name in (own.name, *own.members))
     return named or (place.lag is not None and _MODES.get(own.bundling) in _HASHING_MODES)

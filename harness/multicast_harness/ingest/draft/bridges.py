@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness.ingest.configs.base.model import USUAL_MTU, Bridge, Settings, State
+from multicast_harness.ingest.configs.base.model import STANDARD_MTU, Bridge, Settings, State
 from multicast_harness.ingest.configs.linux.links import OVS
-from multicast_harness.ingest.draft.model import DraftLink, DraftNode, DraftSwitch, Written
+from multicast_harness.ingest.draft.model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from multicast_harness.ingest.draft.uplinks import Uplink
 
 _SECONDS = {
@@ -19,7 +19,7 @@ _SECONDS = {
 _COUNTS = {"startup_count": "startup_count", "igmp_version": "version"}
 
 
-def behind_bridge(
+def attach_to_bridge(
     node: DraftNode, way: Uplink | None
 ) -> tuple[DraftNode, DraftSwitch | None, DraftLink | None]:
     """Move a node behind its own snooping bridge, and return the node, the bridge and the uplink.
@@ -32,7 +32,7 @@ def behind_bridge(
     name = f"{node.name}-{re.sub(r'[^A-Za-z0-9-]', '-', bridge.name)}"
     bond = dict(node.bond)
     if bond and node.vlan is not None:
-        bond["on"] = tuple(f"{switch}.{node.vlan}" for switch in ends_of(node))
+        bond["on"] = tuple(f"{switch}.{node.vlan}" for switch in connected_switches(node))
     switch = DraftSwitch(
         name=name,
         title=way.host.platform.title,
@@ -40,27 +40,27 @@ def behind_bridge(
         bond=bond,
         why=node.why,
     )
-    mtu = (node.port_mtu, node.mtu or USUAL_MTU) if node.port_mtu is not None else None
+    mtu = (node.port_mtu, node.mtu or STANDARD_MTU) if node.port_mtu is not None else None
     link = None if bond else DraftLink(between=(node.on, name), vlan=node.vlan, mtu=mtu, why=node.why)
     why = f"connected through its local bridge {bridge.name}"
     moved = replace(node, on=name, vlan=None, bond={}, port_mtu=None, why=why)
     return moved, switch, link
 
 
-def ends_of(node: DraftNode) -> tuple[str, ...]:
+def connected_switches(node: DraftNode) -> tuple[str, ...]:
     """Return the switches that a node is connected to."""
     on = node.bond.get("on")
     return tuple(map(str, on)) if isinstance(on, tuple) else (node.on,)
 
 
-def _settings(bridge: Bridge, address: str) -> dict[str, Written]:
+def _settings(bridge: Bridge, address: str) -> dict[str, ScenarioValue]:
     if bridge.kind == OVS:
         return {"profile": "ovs", "snooping": True}  # only snooping bridges get here
-    found: dict[str, Written] = {"profile": "linux-bridge"}
+    found: dict[str, ScenarioValue] = {"profile": "linux-bridge"}
     if "membership_interval" in bridge.settings:
         found["membership_interval"] = _seconds(bridge.settings, "membership_interval")
     if bridge.querier is State.ENABLED:
-        querier: dict[str, Written] = {}
+        querier: dict[str, ScenarioValue] = {}
         if bridge.settings.get("query_use_ifaddr") and address:
             querier["address"] = address
         querier |= {

@@ -62,13 +62,13 @@ class Evidence:
         self.rules.extend(other.rules)
 
 
-def onward(lines: Sequence[Line], first: int) -> Iterator[Line]:
+def lines_from(lines: Sequence[Line], first: int) -> Iterator[Line]:
     """Yield the lines from index ``first`` on. Avoids a copy because a text may contain many outputs."""
     return (lines[at] for at in range(first, len(lines)))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Reading:
+class ParsedOutput:
     """One parsed output: its length in lines, the line numbers used, and its neighbours or rules."""
 
     length: int

@@ -14,8 +14,8 @@ from multicast_harness.ingest.draft._rule_sources import PROXMOX
 from multicast_harness.ingest.draft._rule_tables import Table, tables
 from multicast_harness.ingest.draft.evidence import HostRules
 from multicast_harness.ingest.draft.model import DraftNode
-from multicast_harness.ingest.draft.names import whose
-from multicast_harness.net.protocols.firewall.outcomes import named_origins
+from multicast_harness.ingest.draft.names import source_device
+from multicast_harness.net.protocols.firewall.outcomes import matched_interfaces_and_sources
 from multicast_harness.net.protocols.firewall.packet import INTERFACE, Direction
 from multicast_harness.net.protocols.firewall.pasted import iptables_ruleset, nft_ruleset
 from multicast_harness.net.protocols.firewall.rules import Action, Ruleset, UnsupportedRuleError
@@ -82,7 +82,7 @@ def _convert(
     names = [node.name for node in nodes]
     owned: dict[str, list[Table]] = {name: [] for name in names}
     for output in rules:
-        owner = whose(output.host, output.source, names)
+        owner = source_device(output.host, output.source, names)
         result.assumptions.extend(output.assumptions)
         if not owner and output.tool != PROXMOX:
             result.remarks.append(f"the firewall rules in {output.source} do not belong to any cluster node")
@@ -258,7 +258,7 @@ def _can_matter(tool: str, table: str) -> bool:
     ruleset = _ruleset(tool, table)
     if ruleset is None:
         return True
-    bases = [chain for hook in _HOOKS for chain, _ in ruleset.bases(4, hook) if not chain.translates]
+    bases = [chain for hook in _HOOKS for chain, _ in ruleset.base_chains(4, hook) if not chain.translates]
     if not bases or not all(chain.accepts for chain in bases):
         return bool(bases)
     return any(rule.action in {Action.DROP, Action.UNKNOWN} for rule in ruleset.reachable())
@@ -266,7 +266,11 @@ def _can_matter(tool: str, table: str) -> bool:
 
 def _interfaces(ruleset: Ruleset) -> Iterator[str]:
     for direction in Direction:
-        yield from (name for name in named_origins(ruleset, 4, direction)[0] if name not in {"", "*", "lo"})
+        yield from (
+            name
+            for name in matched_interfaces_and_sources(ruleset, 4, direction)[0]
+            if name not in {"", "*", "lo"}
+        )
 
 
 def _renamed(text: str, interface: str, named: set[str]) -> str:

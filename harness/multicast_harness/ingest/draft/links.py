@@ -7,16 +7,16 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from multicast_harness.ingest.configs.base.model import Device, Port
-from multicast_harness.ingest.draft.attachment_points import said
-from multicast_harness.ingest.draft.cabling import Cabling
+from multicast_harness.ingest.draft.attachment_points import format_port_description
+from multicast_harness.ingest.draft.cabling import DiscoveredLinks
 from multicast_harness.ingest.draft.model import DraftLink
-from multicast_harness.ingest.draft.mtus import of_cable
-from multicast_harness.ingest.draft.names import speaks_of
+from multicast_harness.ingest.draft.mtus import link_mtus
+from multicast_harness.ingest.draft.names import mentions
 from multicast_harness.ingest.draft.ports import carries
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class CableEnd:
+class SwitchLinkEnd:
     """One end of a link between switches. ``port`` is None if no configuration defines the port."""
 
     switch: str
@@ -25,10 +25,10 @@ class CableEnd:
     why: str
 
 
-def links(devices: Mapping[str, Device], vlan: int | None, cables: Cabling) -> Iterator[DraftLink]:
+def links(devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLinks) -> Iterator[DraftLink]:
     """Yield the known links, and guess a chain of links for the remaining switches."""
-    found: dict[frozenset[str], list[CableEnd]] = {}
-    for end in cable_ends(devices, cables):
+    found: dict[frozenset[str], list[SwitchLinkEnd]] = {}
+    for end in switch_link_ends(devices, cables):
         found.setdefault(frozenset((end.switch, end.other)), []).append(end)
     for ends in found.values():
         yield _draft_link(devices, ends, vlan)
@@ -38,17 +38,17 @@ def links(devices: Mapping[str, Device], vlan: int | None, cables: Cabling) -> I
             yield DraftLink(between=(here, there))
 
 
-def remarks(devices: Mapping[str, Device], vlan: int | None, cables: Cabling) -> Iterator[str]:
+def remarks(devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLinks) -> Iterator[str]:
     """Yield a remark for each trunk between switches that does not carry the cluster's VLAN."""
     found = (
         f"{end.port.name} on {end.switch} connects to {end.other} but does not carry VLAN {vlan}"
-        for end in cable_ends(devices, cables)
+        for end in switch_link_ends(devices, cables)
         if end.port is not None and not _passes(devices, end, vlan)
     )
     yield from dict.fromkeys(found)
 
 
-def _draft_link(devices: Mapping[str, Device], ends: Sequence[CableEnd], vlan: int | None) -> DraftLink:
+def _draft_link(devices: Mapping[str, Device], ends: Sequence[SwitchLinkEnd], vlan: int | None) -> DraftLink:
     """Return the link between two switches. If an end lacks the VLAN, use another VLAN that both carry."""
     passing = [end for end in ends if _passes(devices, end, vlan)]
     first = next(iter(passing), ends[0])
@@ -58,7 +58,7 @@ def _draft_link(devices: Mapping[str, Device], ends: Sequence[CableEnd], vlan: i
         for end in reversed(ends)
         if end.port is not None and end.switch not in {passing_end.switch for passing_end in passing}
     }
-    mtu = of_cable(devices, between, [(end.switch, end.port) for end in ends])
+    mtu = link_mtus(devices, between, [(end.switch, end.port) for end in ends])
     if not lacking:
         return DraftLink(between=between, mtu=mtu, why=first.why)
     does = "does" if len(lacking) == 1 else "do"
@@ -66,7 +66,7 @@ def _draft_link(devices: Mapping[str, Device], ends: Sequence[CableEnd], vlan: i
     return DraftLink(between=between, vlans=_carried(devices, ends), mtu=mtu, why=why)
 
 
-def _carried(devices: Mapping[str, Device], ends: Sequence[CableEnd]) -> tuple[int, ...]:
+def _carried(devices: Mapping[str, Device], ends: Sequence[SwitchLinkEnd]) -> tuple[int, ...]:
     """Return one VLAN to represent those that a trunk carries, or nothing if its ends share no VLAN."""
     named = [{*devices[name].vlans, *devices[name].named} for name in (ends[0].switch, ends[0].other)]
     for numbers in (set.intersection(*named), set.union(*named)):
@@ -76,20 +76,23 @@ def _carried(devices: Mapping[str, Device], ends: Sequence[CableEnd]) -> tuple[i
     return ()
 
 
-def cable_ends(devices: Mapping[str, Device], cables: Cabling) -> Iterator[CableEnd]:
+def switch_link_ends(devices: Mapping[str, Device], cables: DiscoveredLinks) -> Iterator[SwitchLinkEnd]:
     """Yield the link ends from neighbour tables, then those from descriptions that no table contradicts."""
     for link in cables.cables:
         if link.there.name in devices:
             for here, there in ((link.here, link.there), (link.there, link.here)):
                 port = _group(devices[here.name], here.port)
-                yield CableEnd(switch=here.name, other=there.name, port=port, why=link.why)
+                yield SwitchLinkEnd(switch=here.name, other=there.name, port=port, why=link.why)
     for switch, device in devices.items():
         for port in (*device.lags.values(), *device.ports.values()):
             for other in devices:
-                is_named = other != switch and speaks_of(port.description, other)
+                is_named = other != switch and mentions(port.description, other)
                 if is_named and not cables.contradicts(switch, port, other):
-                    yield CableEnd(
-                        switch=switch, other=other, port=_group(device, port), why=said(switch, port)
+                    yield SwitchLinkEnd(
+                        switch=switch,
+                        other=other,
+                        port=_group(device, port),
+                        why=format_port_description(switch, port),
                     )
 
 
@@ -98,5 +101,5 @@ def _group(device: Device, port: Port | None) -> Port | None:
     return None if port is None else device.lags.get(port.lag, port)
 
 
-def _passes(devices: Mapping[str, Device], end: CableEnd, vlan: int | None) -> bool:
+def _passes(devices: Mapping[str, Device], end: SwitchLinkEnd, vlan: int | None) -> bool:
     return end.port is None or carries(devices[end.switch], end.port, vlan)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from multicast_harness.assumptions import Assumption
 
-Written = str | int | float | bool | Mapping[str, "Written"] | tuple["Written", ...]
+ScenarioValue = str | int | float | bool | Mapping[str, "ScenarioValue"] | tuple["ScenarioValue", ...]
 """A value that can appear in a scenario file."""
 
 GUESSED_VLAN = "a guess: "
@@ -28,9 +28,9 @@ class DraftSwitch:
 
     name: str
     title: str
-    settings: Mapping[str, Written]
+    settings: Mapping[str, ScenarioValue]
     is_read: bool = True
-    bond: Mapping[str, Written] = field(default_factory=dict)
+    bond: Mapping[str, ScenarioValue] = field(default_factory=dict)
     why: str = ""
 
 
@@ -45,7 +45,7 @@ class DraftNode:
     name: str
     on: str
     vlan: int | None = None
-    bond: Mapping[str, Written] = field(default_factory=dict)
+    bond: Mapping[str, ScenarioValue] = field(default_factory=dict)
     address: str = ""
     has_made_up_address: bool = False
     mtu: int | None = None

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness.ingest.configs.base.model import USUAL_MTU, Device, Port
-from multicast_harness.ingest.draft.attachment_points import Place
+from multicast_harness.ingest.configs.base.model import STANDARD_MTU, Device, Port
+from multicast_harness.ingest.draft.attachment_points import AttachmentPoint
 from multicast_harness.ingest.draft.model import DraftNode
 from multicast_harness.ingest.draft.uplinks import Uplink
 
@@ -14,7 +14,7 @@ from multicast_harness.ingest.draft.uplinks import Uplink
 def with_mtus(
     nodes: Sequence[DraftNode],
     ways: Mapping[str, Uplink | None],
-    spots: Mapping[str, Sequence[Place]],
+    spots: Mapping[str, Sequence[AttachmentPoint]],
     devices: Mapping[str, Device],
 ) -> Iterator[DraftNode]:
     """Yield the nodes with their MTUs, and with their port MTUs where these differ from the switch's."""
@@ -23,27 +23,27 @@ def with_mtus(
         cables = spots[node.name] if node.bond else spots[node.name][:1]
         ports = [(place.switch, place.port or place.lag) for place in cables]
         own = _node_mtu(way) if way is not None else None
-        yield replace(node, mtu=own if own != USUAL_MTU else None, port_mtu=_smallest_mtu(devices, ports))
+        yield replace(node, mtu=own if own != STANDARD_MTU else None, port_mtu=_smallest_mtu(devices, ports))
 
 
-def of_switch(device: Device, nodes: Sequence[DraftNode]) -> int | None:
+def switch_mtu(device: Device, nodes: Sequence[DraftNode]) -> int | None:
     """Return the default port MTU of a switch.
 
     Return None if it is not configured and is irrelevant for the packet sizes that the nodes send.
     """
-    size = device.longest_packet()
-    matters = size != USUAL_MTU and any(node.mtu is not None and node.mtu > USUAL_MTU for node in nodes)
+    size = device.max_packet_size()
+    matters = size != STANDARD_MTU and any(node.mtu is not None and node.mtu > STANDARD_MTU for node in nodes)
     return size if device.mtu is not None or matters else None
 
 
-def of_cable(
+def link_mtus(
     devices: Mapping[str, Device], between: tuple[str, str], ports: Sequence[tuple[str, Port | None]]
 ) -> tuple[int, int] | None:
     """Return the MTUs of both ends of a link between switches, or None if both use the switch default."""
     here, there = (_smallest_mtu(devices, [end for end in ports if end[0] == name]) for name in between)
     if here is None and there is None:
         return None
-    return here or devices[between[0]].longest_packet(), there or devices[between[1]].longest_packet()
+    return here or devices[between[0]].max_packet_size(), there or devices[between[1]].max_packet_size()
 
 
 def remarks(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> Iterator[str]:
@@ -52,7 +52,7 @@ def remarks(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> It
         way = ways[node.name]
         if way is None or way.port in {"", way.interface} or node.mtu is None:
             continue
-        below = _of(way.host.device, way.port) or USUAL_MTU
+        below = _of(way.host.device, way.port) or STANDARD_MTU
         if node.mtu > below:
             yield (
                 f"{way.interface} on {node.name} has an MTU of {node.mtu}, but the underlying interface "
@@ -62,8 +62,8 @@ def remarks(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> It
 
 def _smallest_mtu(devices: Mapping[str, Device], ports: Sequence[tuple[str, Port | None]]) -> int | None:
     """Return the smallest MTU of the ports, or None if they all use the default of their switch."""
-    sizes = {devices[name].longest_packet(port) for name, port in ports if port is not None}
-    usual = {devices[name].longest_packet() for name, port in ports if port is not None}
+    sizes = {devices[name].max_packet_size(port) for name, port in ports if port is not None}
+    usual = {devices[name].max_packet_size() for name, port in ports if port is not None}
     return min(sizes) if sizes != usual else None
 
 

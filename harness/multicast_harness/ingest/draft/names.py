@@ -16,7 +16,7 @@ _DEFAULT_HOST_NAME = re.compile(r"switch|router|localhost|console|", re.IGNORECA
 """Matches the default prompt names of devices that have no host name."""
 
 
-def name_of(text: str) -> str:
+def to_scenario_name(text: str) -> str:
     """Convert text to a valid scenario name. Return an empty string if nothing remains."""
     if (assignment := _ASSIGNMENT.search(text)) is not None and redact(text) != text:
         text = text[: assignment.start()]  # a description such as "password=..." must not become a name
@@ -25,24 +25,24 @@ def name_of(text: str) -> str:
     return name if name[:1].isalpha() else f"sw-{name}" if name else ""
 
 
-def file_of(source: str) -> str:
+def base_name(source: str) -> str:
     """Return a file name without its directory."""
     return re.split(r"[/\\]", source)[-1]
 
 
-def speaks_of(text: str, name: str) -> bool:
+def mentions(text: str, name: str) -> bool:
     """Return whether a text contains a name as a whole word."""
     return re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text, re.IGNORECASE) is not None
 
 
-def called(text: str, known: Iterable[str], *, is_cut: bool = False) -> str:
+def match_device_name(text: str, known: Iterable[str], *, is_cut: bool = False) -> str:
     """Return the known name that a table entry refers to, or an empty string if there is no unique match.
 
     Either name may include a domain that the other lacks, and NX-OS appends a serial number in parentheses.
     If ``is_cut`` is true, the text may be only a prefix of the name.
     """
-    written = name_of(text.partition("(")[0]).lower()
-    names = {name_of(name).lower(): name for name in known}
+    written = to_scenario_name(text.partition("(")[0]).lower()
+    names = {to_scenario_name(name).lower(): name for name in known}
     if not written or written in names:
         return names.get(written, "")
     found = [
@@ -55,11 +55,11 @@ def called(text: str, known: Iterable[str], *, is_cut: bool = False) -> str:
     return found[0] if len(found) == 1 else ""
 
 
-def whose(host: str, source: str, known: Iterable[str]) -> str:
+def source_device(host: str, source: str, known: Iterable[str]) -> str:
     """Return the device that produced an output, from its prompt or the longest match in its file name."""
     if not _DEFAULT_HOST_NAME.fullmatch(host):
-        return called(host, known)
-    file = file_of(source)
+        return match_device_name(host, known)
+    file = base_name(source)
     found = [
         name
         for name in known
@@ -68,7 +68,7 @@ def whose(host: str, source: str, known: Iterable[str]) -> str:
     return max(found, key=len, default="")
 
 
-def port_called(device: Device, text: str) -> Port | None:
+def find_port(device: Device, text: str) -> Port | None:
     """Look up a port by a possibly abbreviated name such as ``Gi 1/0/24``, ``Eth1/1`` or ``ge-0/0/1.0``."""
     every: Mapping[str, Port] = {**device.ports, **device.lags}
     if text in every:
@@ -88,11 +88,11 @@ def port_called(device: Device, text: str) -> Port | None:
     return numbered[0] if len(numbered) == 1 and is_whole else None
 
 
-def is_of_management(port: str) -> bool:
+def is_management_port(port: str) -> bool:
     """Return whether a port is a management port, whose neighbours are on a different network."""
     return _MANAGEMENT_PORT.match(port.replace(" ", "")) is not None
 
 
-def listed(names: Sequence[str]) -> str:
+def join_names(names: Sequence[str]) -> str:
     """Format names as ``a, b and c``."""
     return " and ".join(part for part in (", ".join(names[:-1]), names[-1]) if part)

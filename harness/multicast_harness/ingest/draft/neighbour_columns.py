@@ -12,7 +12,7 @@ import re
 from collections.abc import Sequence
 from itertools import pairwise
 
-from multicast_harness.ingest.draft.evidence import Neighbour, Reading, onward
+from multicast_harness.ingest.draft.evidence import Neighbour, ParsedOutput, lines_from
 from multicast_harness.ingest.draft.neighbour_details import MAC
 from multicast_harness.ingest.outputs.base.text import Line
 
@@ -44,7 +44,7 @@ _MAX_MISALIGNMENT = 4
 _CUT = re.compile(r" ?\.{3}$")
 
 
-def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
+def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
     """Parse a table from its heading up to the first line that is not a row."""
     if "=" in lines[first].text:
         return _details(lines, first, host, source)
@@ -52,7 +52,7 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
     found: list[tuple[Line, dict[str, str]]] = []
     used = {lines[first].number}
     length = 1
-    for at, line in enumerate(onward(lines, first + 1), start=2):
+    for at, line in enumerate(lines_from(lines, first + 1), start=2):
         if not line.text.strip():
             continue
         if _RULE.fullmatch(line.text):
@@ -72,7 +72,7 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
     neighbours = [
         neighbour for line, cells in found if (neighbour := _neighbour(cells, host, source, line)) is not None
     ]
-    return Reading(length=length, used=frozenset(used), neighbours=neighbours)
+    return ParsedOutput(length=length, used=frozenset(used), neighbours=neighbours)
 
 
 def _columns(heading: str) -> list[tuple[str, int]]:
@@ -132,7 +132,7 @@ def _neighbour(cells: dict[str, str], host: str, source: str, line: Line) -> Nei
     )
 
 
-def _details(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
+def _details(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
     """Parse RouterOS's ``/ip neighbor print detail``, whose rows may span several lines."""
     found: list[Neighbour] = []
     rows = [at for at in range(first, len(lines)) if re.match(r" *\d+ ", lines[at].text)]
@@ -153,4 +153,4 @@ def _details(lines: Sequence[Line], first: int, host: str, source: str) -> Readi
             )
         )
     used = frozenset(line.number for line in lines[first:] if found and line.text.strip())
-    return Reading(length=len(lines) - first, used=used, neighbours=found)
+    return ParsedOutput(length=len(lines) - first, used=used, neighbours=found)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness.ingest.draft.evidence import Neighbour, Reading, onward
+from multicast_harness.ingest.draft.evidence import Neighbour, ParsedOutput, lines_from
 from multicast_harness.ingest.outputs.base.text import Line
 
 BEGINS = re.compile(
@@ -81,12 +81,12 @@ _IPV4 = re.compile(r"\d+(?:\.\d+){3}")
 _NOTHING = re.compile(r"-? ?not advertised|null|-", re.IGNORECASE)
 
 
-def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
+def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
     """Parse all neighbours from index ``first`` to the end of the output."""
     records: list[dict[str, tuple[str, int]]] = [{}]
     used: set[int] = set()
     length = 0
-    for line in onward(lines, first):
+    for line in lines_from(lines, first):
         text = line.text
         if _TABLE.match(text):
             break
@@ -104,7 +104,7 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
                 records[-1][key] = value, line.number
                 used.add(line.number)
     found = [neighbour for record in records if (neighbour := _neighbour(record, host, source)) is not None]
-    return Reading(length=length, used=frozenset(used), neighbours=found)
+    return ParsedOutput(length=length, used=frozenset(used), neighbours=found)
 
 
 def _fields(text: str) -> Sequence[tuple[str, str]]:

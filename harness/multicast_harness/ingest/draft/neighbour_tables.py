@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 
-from multicast_harness.ingest.draft.evidence import Neighbour, Reading, onward
+from multicast_harness.ingest.draft.evidence import Neighbour, ParsedOutput, lines_from
 from multicast_harness.ingest.outputs.base.text import Line
 
 _CISCO = re.compile(r"^ ?Device[ -]ID +(?P<port>Local Int\w+) +H\S+")
@@ -30,14 +30,14 @@ _RULE = re.compile(r"^[- ]*$")
 _MAX_LENGTH = 400
 
 
-def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
+def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
     """Parse a table from its heading up to the first line that is not a row."""
     heading = lines[first].text
     row = _row_of(heading)
     found: list[Neighbour] = []
     used = {lines[first].number}
     length, alone = 1, ""
-    for at, line in enumerate(onward(lines, first + 1), start=2):
+    for at, line in enumerate(lines_from(lines, first + 1), start=2):
         text = line.text if len(line.text) <= _MAX_LENGTH else ""
         if _RULE.match(text):
             continue
@@ -63,7 +63,7 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
         else:
             break
         length = at
-    return Reading(length=length, used=frozenset(used), neighbours=found)
+    return ParsedOutput(length=length, used=frozenset(used), neighbours=found)
 
 
 _Row = tuple[str, str, str, bool]

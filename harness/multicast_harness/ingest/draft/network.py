@@ -10,32 +10,32 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from multicast_harness.assumptions import Assumption
-from multicast_harness.ingest.configs.base.model import USUAL_MTU
+from multicast_harness.ingest.configs.base.model import STANDARD_MTU
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft import mtus
 from multicast_harness.ingest.draft._guesses import guesses
 from multicast_harness.ingest.draft._host_assumptions import host_assumptions
 from multicast_harness.ingest.draft._site import Site, named_switches
 from multicast_harness.ingest.draft._switch_assumptions import switch_assumptions
-from multicast_harness.ingest.draft.addresses import of_switches, subnet_of, with_addresses
-from multicast_harness.ingest.draft.attachment_points import places
-from multicast_harness.ingest.draft.bridges import behind_bridge
-from multicast_harness.ingest.draft.cabling import cabling, unclaimed
+from multicast_harness.ingest.draft.addresses import subnet_of, switch_addresses, with_addresses
+from multicast_harness.ingest.draft.attachment_points import find_attachment_points
+from multicast_harness.ingest.draft.bridges import attach_to_bridge
+from multicast_harness.ingest.draft.cabling import discover_links, unattributed_table_remarks
 from multicast_harness.ingest.draft.evidence import Evidence
 from multicast_harness.ingest.draft.firewalls import firewall_assumptions, with_firewalls
-from multicast_harness.ingest.draft.links import cable_ends, links, remarks
-from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch, Written
+from multicast_harness.ingest.draft.links import links, remarks, switch_link_ends
+from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch, ScenarioValue
 from multicast_harness.ingest.draft.nodes import (
     address_of,
+    attach_nodes,
     free_ports,
     interfaces_of,
     known_nodes,
-    name_in,
     named_nodes,
-    plugged_in,
+    node_name,
 )
-from multicast_harness.ingest.draft.static_ports import NOBODY, Neighbours, neighbours
-from multicast_harness.ingest.draft.switch_settings import of_vlan
+from multicast_harness.ingest.draft.static_ports import NO_NEIGHBOURS, Neighbours, neighbours
+from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.ingest.draft.uplinks import is_host, uplink
 from multicast_harness.ingest.draft.vlan import cluster_vlan
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
@@ -61,18 +61,18 @@ def draft(
     devices = {name: switch.device for name, switch in switches.items()}
     hosts = [configuration for configuration in found if is_host(configuration)]
     known = known_nodes(hosts, cluster)
-    cables = cabling(devices, evidence.neighbours, known)
+    cables = discover_links(devices, evidence.neighbours, known)
     number, why = (
         (vlan, "selected by you") if vlan is not None else cluster_vlan(devices, hosts, cables, known)
     )
     number = number if devices else None
     named = named_nodes(devices, hosts, cluster, number, cables)
     subnet = subnet_of(found, number, map(address_of, named))
-    ways = {name_in(node): uplink(hosts, node[0], address_of(node), subnet) for node in named}
+    ways = {node_name(node): uplink(hosts, node[0], address_of(node), subnet) for node in named}
     subnet = subnet or subnet_of(found, number, (way.address for way in ways.values() if way is not None))
-    spots = {name_in(node): places(devices, cables, number, node) for node in named}
+    spots = {node_name(node): find_attachment_points(devices, cables, number, node) for node in named}
     free = free_ports(devices, number, cables, sum(not spot for spot in spots.values())) or (_ONLY_SWITCH,)
-    plugged, about_cables = plugged_in(named, ways, spots, free, number, subnet)
+    plugged, about_cables = attach_nodes(named, ways, spots, free, number, subnet)
     plugged = tuple(mtus.with_mtus(plugged, ways, spots, devices))
     nodes, about_rules = with_firewalls(
         with_addresses(plugged, found, number, subnet), evidence.rules, interfaces_of(plugged, ways)
@@ -84,13 +84,13 @@ def draft(
         *(node.vlan for node in nodes),
         *(vlan for link in joined for vlan in link.vlans or ()),
     }
-    placed = [behind_bridge(node, ways[node.name]) for node in nodes]
-    own = of_switches(devices, number, subnet)
+    placed = [attach_to_bridge(node, ways[node.name]) for node in nodes]
+    own = switch_addresses(devices, number, subnet)
     seen = [
         (node, bridge.name if bridge else node.name)
         for node, (_, bridge, _) in zip(nodes, placed, strict=True)
     ]
-    there = neighbours(number, seen, spots, cable_ends(devices, cables), joined)
+    there = neighbours(number, seen, spots, switch_link_ends(devices, cables), joined)
     site = Site(
         switches=switches,
         cables=cables,
@@ -118,7 +118,7 @@ def draft(
                 DraftSwitch(
                     name=name,
                     title=switch.platform.title,
-                    settings=_settings(switch, number, vlans, own, nodes, there.get(name, NOBODY)),
+                    settings=_settings(switch, number, vlans, own, nodes, there.get(name, NO_NEIGHBOURS)),
                 )
                 for name, switch in switches.items()
             ),
@@ -130,7 +130,7 @@ def draft(
         cluster=cluster_text,
         remarks=(
             *remarks(devices, number, cables),
-            *unclaimed(devices, evidence.neighbours),
+            *unattributed_table_remarks(devices, evidence.neighbours),
             *about_cables,
             *about_rules,
             *mtus.remarks(plugged, ways),
@@ -149,8 +149,8 @@ def _host_assumptions(site: Site, subnet: str) -> Iterator[Assumption]:
 
 def _unknown(nodes: Sequence[DraftNode]) -> DraftSwitch:
     """Return a placeholder for an unknown switch, with an MTU large enough for the nodes."""
-    settings: dict[str, Written] = {"profile": "class-c"}
-    if (longest := max((node.mtu or 0 for node in nodes), default=0)) > USUAL_MTU:
+    settings: dict[str, ScenarioValue] = {"profile": "class-c"}
+    if (longest := max((node.mtu or 0 for node in nodes), default=0)) > STANDARD_MTU:
         settings["mtu"] = longest
     return DraftSwitch(name=_ONLY_SWITCH, title=_NOT_GIVEN, settings=settings, is_read=False)
 
@@ -162,17 +162,17 @@ def _settings(
     own: frozenset[str],
     nodes: Sequence[DraftNode],
     there: Neighbours,
-) -> dict[str, Written]:
+) -> dict[str, ScenarioValue]:
     """Return the scenario entry of a switch, with its profile and the settings for each VLAN of the draft.
 
     ``own`` are the addresses that the switch may be given. ``there`` maps its ports to the devices connected
     in the cluster's VLAN.
     """
-    found: dict[str, Written] = {"profile": switch.platform.profile}
-    if (mtu := mtus.of_switch(switch.device, nodes)) is not None:
+    found: dict[str, ScenarioValue] = {"profile": switch.platform.profile}
+    if (mtu := mtus.switch_mtu(switch.device, nodes)) is not None:
         found["mtu"] = mtu
     if vlan is None:
-        return found | of_vlan(switch.device, None, there)
+        return found | vlan_settings(switch.device, None, there)
     numbers = sorted(number for number in vlans if number is not None)
     return found | {
         "vlans": {
@@ -180,8 +180,8 @@ def _settings(
                 **_name(switch, number),
                 **{
                     key: value
-                    for key, value in of_vlan(
-                        switch.device, number, there if number == vlan else NOBODY
+                    for key, value in vlan_settings(
+                        switch.device, number, there if number == vlan else NO_NEIGHBOURS
                     ).items()
                     if key != "address" or value in own
                 },
@@ -191,7 +191,7 @@ def _settings(
     }
 
 
-def _name(switch: Configuration, vlan: int) -> dict[str, Written]:
+def _name(switch: Configuration, vlan: int) -> dict[str, ScenarioValue]:
     """Return the name setting of a VLAN if the platform's commands refer to VLANs by name."""
     declared = switch.device.vlans.get(vlan)
     return {"name": declared.name} if switch.platform.names_vlans and declared and declared.name else {}

@@ -9,19 +9,24 @@ from dataclasses import replace
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._port_usage import SPARE
-from multicast_harness.ingest.draft.attachment_points import Place, doubt, with_tags, without
-from multicast_harness.ingest.draft.bonds import bond, is_of_bond
-from multicast_harness.ingest.draft.cabling import Cabling
-from multicast_harness.ingest.draft.model import DraftNode, Written
-from multicast_harness.ingest.draft.names import listed, name_of
+from multicast_harness.ingest.draft.attachment_points import (
+    AttachmentPoint,
+    missing_vlan_remark,
+    vlan_mismatch_warning,
+    with_tags,
+)
+from multicast_harness.ingest.draft.bonds import bond, is_bond_port
+from multicast_harness.ingest.draft.cabling import DiscoveredLinks
+from multicast_harness.ingest.draft.model import DraftNode, ScenarioValue
+from multicast_harness.ingest.draft.names import join_names, to_scenario_name
 from multicast_harness.ingest.draft.ports import access_ports
-from multicast_harness.ingest.draft.uplinks import Uplink, is_in, names_of
+from multicast_harness.ingest.draft.uplinks import Uplink, is_in_subnet, possible_host_names
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
 
 _IPV4 = re.compile(r"\d+(?:\.\d+){3}")
 _GUESSED_NODES = 3
 
-Named = tuple[str, str]
+NodeIdentity = tuple[str, str]
 """The name and address of a node. Either may be empty if it is unknown."""
 
 
@@ -29,7 +34,7 @@ def known_nodes(hosts: Sequence[Configuration], cluster: ClusterConfig | None) -
     """Return the names and addresses of the cluster nodes, or else of the hosts, for matching link ends."""
     if cluster is not None and cluster.nodes:
         return {node.name or node.address: node.address for node in cluster.nodes}
-    return {names[0]: "" for host in hosts if (names := names_of(host))}
+    return {names[0]: "" for host in hosts if (names := possible_host_names(host))}
 
 
 def named_nodes(
@@ -37,24 +42,24 @@ def named_nodes(
     hosts: Sequence[Configuration],
     cluster: ClusterConfig | None,
     vlan: int | None,
-    cables: Cabling,
-) -> tuple[Named, ...]:
+    cables: DiscoveredLinks,
+) -> tuple[NodeIdentity, ...]:
     """Return the cluster nodes. If the input mentions none, return three nodes with generic names."""
     if cluster is not None and cluster.nodes:
         return tuple((node.name, node.address) for node in cluster.nodes)
     found = dict.fromkeys(_at_access_ports(devices, vlan, cables))
     known = {name.lower() for name in found}
     for host in hosts:
-        names = names_of(host)
+        names = possible_host_names(host)
         if names and known.isdisjoint(map(str.lower, names)):
-            found[name_of(names[0])] = None
+            found[to_scenario_name(names[0])] = None
     return tuple((name, "") for name in found or (f"n{index + 1}" for index in range(_GUESSED_NODES)))
 
 
-def plugged_in(
-    named: Sequence[Named],
+def attach_nodes(
+    named: Sequence[NodeIdentity],
     ways: Mapping[str, Uplink | None],
-    spots: Mapping[str, Sequence[Place]],
+    spots: Mapping[str, Sequence[AttachmentPoint]],
     switches: Sequence[str],
     vlan: int | None,
     subnet: str,
@@ -69,11 +74,11 @@ def plugged_in(
     as_one: dict[tuple[str, ...], list[str]] = {}
     turn = 0
     for identity in named:
-        name = name_in(identity)
+        name = node_name(identity)
         way = ways[name]
         every = [with_tags(place, way, vlan) for place in spots[name]]
         at = [place for place in every if place.vlan == vlan] or every
-        own = way.address if way is not None and is_in(way.address, subnet) else ""
+        own = way.address if way is not None and is_in_subnet(way.address, subnet) else ""
         others = (*switches[turn:], *switches[:turn])
         turn = turn if at else (turn + 1) % len(switches)
         node = DraftNode(
@@ -84,13 +89,19 @@ def plugged_in(
             why=at[0].why if at else "",
         )
         if (bonded := bond(name, way, at, tuple(dict.fromkeys(others)))) is not None:
-            written: dict[str, Written] = {"mode": bonded.mode, "on": bonded.ends, **bonded.settings}
+            written: dict[str, ScenarioValue] = {"mode": bonded.mode, "on": bonded.ends, **bonded.settings}
             node = replace(node, on=bonded.ends[0], bond=written, why=bonded.why)
             remarks |= dict.fromkeys(bonded.remarks)
             as_one.setdefault(bonded.as_one, []).append(name)
-        remarks |= dict.fromkeys(filter(None, (doubt(place, name, way, vlan) for place in at)))
-        astray = [place for place in every if place.vlan != vlan and (at is every or is_of_bond(place, way))]
-        remarks |= dict.fromkeys(without(place, name, vlan) for place in astray if place.port or place.lag)
+        remarks |= dict.fromkeys(
+            filter(None, (vlan_mismatch_warning(place, name, way, vlan) for place in at))
+        )
+        astray = [
+            place for place in every if place.vlan != vlan and (at is every or is_bond_port(place, way))
+        ]
+        remarks |= dict.fromkeys(
+            missing_vlan_remark(place, name, vlan) for place in astray if place.port or place.lag
+        )
         found.append(node)
     return tuple(found), (*remarks, *_multi_chassis_remarks(as_one))
 
@@ -100,13 +111,14 @@ def _multi_chassis_remarks(found: Mapping[tuple[str, ...], Sequence[str]]) -> It
     for switches, names in found.items():
         if switches:
             yield (
-                f"{listed(names)}: a bond to {listed(switches)} requires a multi-chassis LAG (MLAG, vPC); "
+                f"{join_names(names)}: a bond to {join_names(switches)} "
+                "requires a multi-chassis LAG (MLAG, vPC); "
                 f"this scenario connects all member links to {switches[0]}"
             )
 
 
 def free_ports(
-    devices: Mapping[str, Device], vlan: int | None, cables: Cabling, count: int
+    devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLinks, count: int
 ) -> tuple[str, ...]:
     """Return the switch of each port in the VLAN that has neither a description nor a known neighbour.
 
@@ -129,17 +141,19 @@ def interfaces_of(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None])
     }
 
 
-def name_in(named: Named) -> str:
+def node_name(named: NodeIdentity) -> str:
     """Return the name of a node in the scenario."""
-    return name_of(named[0] or named[1])
+    return to_scenario_name(named[0] or named[1])
 
 
-def address_of(named: Named) -> str:
+def address_of(named: NodeIdentity) -> str:
     """Return the IPv4 address of a node, or an empty string if its address is given as a host name."""
     return named[1] if _IPV4.fullmatch(named[1]) else ""
 
 
-def _at_access_ports(devices: Mapping[str, Device], vlan: int | None, cables: Cabling) -> Iterator[str]:
+def _at_access_ports(
+    devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLinks
+) -> Iterator[str]:
     for switch, device in devices.items():
         for port in access_ports(device):
             if port.vlan != vlan:
@@ -149,7 +163,7 @@ def _at_access_ports(devices: Mapping[str, Device], vlan: int | None, cables: Ca
                 (candidate.description for candidate in (port, *members) if candidate.description), ""
             )
             described = (
-                name_of(description.split()[0])
+                to_scenario_name(description.split()[0])
                 if description.strip() and not SPARE.match(description)
                 else ""
             )

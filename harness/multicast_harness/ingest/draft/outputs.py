@@ -18,8 +18,8 @@ from multicast_harness.ingest.draft import (
     rule_listings,
     rule_texts,
 )
-from multicast_harness.ingest.draft.evidence import Evidence, Reading
-from multicast_harness.ingest.outputs.base.text import Line, prompt
+from multicast_harness.ingest.draft.evidence import Evidence, ParsedOutput
+from multicast_harness.ingest.outputs.base.text import Line, parse_prompt
 
 _READERS = (neighbour_tables, neighbour_columns, neighbour_details, rule_texts, rule_listings, _rule_sources)
 _ANY = re.compile("|".join(f"(?:{reader.BEGINS.pattern})" for reader in _READERS), re.MULTILINE)
@@ -56,7 +56,7 @@ def outputs(lines: Sequence[Line], source: str) -> Outputs:
     return Outputs(evidence=evidence, used=frozenset(used), lines=frozenset(theirs))
 
 
-def _readings(lines: Sequence[Line], source: str) -> Iterator[tuple[Sequence[Line], Reading]]:
+def _readings(lines: Sequence[Line], source: str) -> Iterator[tuple[Sequence[Line], ParsedOutput]]:
     """Yield the lines of each output together with its parsed contents."""
     for host, part in _command_outputs(lines):
         at = 0
@@ -77,7 +77,7 @@ def _command_outputs(lines: Sequence[Line]) -> Iterator[tuple[str, Sequence[Line
     """Yield the lines between prompts, each group with the host from the most recent prompt."""
     host, first = "", 0
     for at, line in enumerate(lines):
-        typed = prompt(line.text)
+        typed = parse_prompt(line.text)
         if typed is not None:
             yield host, lines[first:at]
             host, first = typed.host or host, at + 1

@@ -12,7 +12,7 @@ DEFAULT_VLAN = 1
 """The VLAN of an unconfigured port."""
 
 
-def every_port(device: Device) -> Iterator[Port]:
+def active_switch_ports(device: Device) -> Iterator[Port]:
     """Yield the LAGs and ports, including LAG members, that are neither routed nor shut down."""
     for port in (*device.lags.values(), *device.ports.values()):
         if port.mode != "routed" and not port.is_down:
@@ -21,7 +21,7 @@ def every_port(device: Device) -> Iterator[Port]:
 
 def access_ports(device: Device) -> Iterator[Port]:
     """Yield the access ports, counting each LAG as one port."""
-    for port in every_port(device):
+    for port in active_switch_ports(device):
         if port.mode not in {"member", "trunk"} and port.vlan is not None:
             yield port
 

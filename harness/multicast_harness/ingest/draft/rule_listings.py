@@ -13,12 +13,12 @@ from dataclasses import replace
 from itertools import takewhile
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
-from multicast_harness.ingest.draft.evidence import Reading, onward
+from multicast_harness.ingest.draft.evidence import ParsedOutput, lines_from
 from multicast_harness.ingest.draft.rule_texts import reading, without_comment
 from multicast_harness.ingest.outputs.base.text import Line
 from multicast_harness.ingest.outputs.firewall import iptables_listing
 
-BEGINS = re.compile(rf"^-P [A-Z]+ (?:ACCEPT|DROP)|{iptables_listing.BEGINS}")
+BEGINS = re.compile(rf"^-P [A-Z]+ (?:ACCEPT|DROP)|{iptables_listing.LISTING_START}")
 """The first lines of these outputs."""
 UNSUPPORTED_RULE = "# unsupported rule:"
 """The prefix that turns a rule into a comment if it cannot be converted."""
@@ -37,15 +37,15 @@ _TABLES = (
 _FILTER_CHAIN_COUNT = 3
 
 
-def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
+def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
     """Parse one table of one host."""
     is_listed = lines[first].text.startswith("Chain")
     form = _LISTED if is_listed else _RULES
-    taken = list(takewhile(lambda line: not line.text or form.match(line.text), onward(lines, first)))
+    taken = list(takewhile(lambda line: not line.text or form.match(line.text), lines_from(lines, first)))
     used = [line for line in taken if line.text]
     guesses: tuple[Assumption, ...] = ()
     if is_listed:
-        written = iptables_listing.rules(taken, "")[0]
+        written = iptables_listing.convert_listing(taken, "")[0]
         rules = [Line(number=rule.line.number, text=rule.text) for rule in written if rule.text != "#"]
         guesses = tuple(_listing_assumptions(used, written, source))
     else:
@@ -57,7 +57,7 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
 
 
 def _listing_assumptions(
-    lines: Sequence[Line], written: Sequence[iptables_listing.Written], source: str
+    lines: Sequence[Line], written: Sequence[iptables_listing.RuleLine], source: str
 ) -> Iterator[Assumption]:
     """Yield the lines of ``iptables -L`` that were not converted exactly."""
     converted = {rule.line.number: rule.text for rule in written}

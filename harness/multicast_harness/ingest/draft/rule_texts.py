@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
-from multicast_harness.ingest.draft.evidence import HostRules, Reading, onward
+from multicast_harness.ingest.draft.evidence import HostRules, ParsedOutput, lines_from
 from multicast_harness.ingest.outputs.base.text import Line
 
 BEGINS = re.compile(
@@ -26,12 +26,14 @@ _LEGACY_WARNING = "# Warning: iptables-legacy tables present"
 _NFT_REMARK = re.compile(r"^\s*#")
 
 
-def read(lines: Sequence[Line], first: int, host: str, source: str) -> Reading:
+def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
     """Parse the rules of one host and one tool, dropping comments and counters."""
-    return (_nft if lines[first].text.startswith("table") else _iptables)(onward(lines, first), host, source)
+    return (_nft if lines[first].text.startswith("table") else _iptables)(
+        lines_from(lines, first), host, source
+    )
 
 
-def _iptables(lines: Iterable[Line], host: str, source: str) -> Reading:
+def _iptables(lines: Iterable[Line], host: str, source: str) -> ParsedOutput:
     tool = ""
     taken: list[Line] = []
     for line in lines:
@@ -53,7 +55,7 @@ def _iptables(lines: Iterable[Line], host: str, source: str) -> Reading:
     return replace(found, rules=(replace(found.rules[0], assumptions=hidden),))
 
 
-def _nft(lines: Iterable[Line], host: str, source: str) -> Reading:
+def _nft(lines: Iterable[Line], host: str, source: str) -> ParsedOutput:
     depth = 0
     taken: list[Line] = []
     for line in lines:
@@ -73,9 +75,9 @@ def without_comment(rule: str) -> str:
 
 def reading(
     length: int, used: Sequence[Line], texts: tuple[str, ...], host: str, source: str, tool: str = ""
-) -> Reading:
+) -> ParsedOutput:
     """Build the result for a rule listing. If ``tool`` is empty, infer it from the addresses."""
     tool = tool or ("ip6tables" if any(map(_IPV6.search, texts)) else "iptables")
     numbers = tuple(line.number for line in used)
     rules = HostRules(host=host, tool=tool, source=source, lines=texts, numbers=numbers)
-    return Reading(length=length, used=frozenset(line.number for line in used), rules=(rules,))
+    return ParsedOutput(length=length, used=frozenset(line.number for line in used), rules=(rules,))

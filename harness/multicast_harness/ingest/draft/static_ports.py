@@ -5,26 +5,26 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from multicast_harness.ingest.configs.base.model import Device, Groups, Port
-from multicast_harness.ingest.configs.base.ports import listed
+from multicast_harness.ingest.configs.base.ports import parse_port_list
 from multicast_harness.ingest.configs.switches.interfaces import is_group
-from multicast_harness.ingest.draft.attachment_points import Place
-from multicast_harness.ingest.draft.bridges import ends_of
-from multicast_harness.ingest.draft.links import CableEnd
-from multicast_harness.ingest.draft.model import DraftLink, DraftNode, Written
-from multicast_harness.ingest.draft.names import port_called
+from multicast_harness.ingest.draft.attachment_points import AttachmentPoint
+from multicast_harness.ingest.draft.bridges import connected_switches
+from multicast_harness.ingest.draft.links import SwitchLinkEnd
+from multicast_harness.ingest.draft.model import DraftLink, DraftNode, ScenarioValue
+from multicast_harness.ingest.draft.names import find_port
 
 _LISTS = {"router_ports": "router_ports", "fast_leave_ports": "fast_leave_ports"}
 _GROUPS = "static_groups"
 Neighbours = Mapping[str, str]
 """Maps the port names of a switch to the connected devices."""
-NOBODY: Neighbours = {}
+NO_NEIGHBOURS: Neighbours = {}
 
 
 def neighbours(
     vlan: int | None,
     nodes: Iterable[tuple[DraftNode, str]],
-    spots: Mapping[str, Sequence[Place]],
-    ends: Iterable[CableEnd],
+    spots: Mapping[str, Sequence[AttachmentPoint]],
+    ends: Iterable[SwitchLinkEnd],
     links: Iterable[DraftLink],
 ) -> dict[str, dict[str, str]]:
     """Return, for each switch, the devices connected to its ports in the cluster's VLAN.
@@ -36,7 +36,7 @@ def neighbours(
     for node, name in nodes:
         places = spots[node.name] if node.bond else spots[node.name][:1]
         for place in places if node.vlan == vlan else ():
-            if place.switch in ends_of(node):
+            if place.switch in connected_switches(node):
                 _enter(found, place.switch, (place.port, place.lag), name)
     lacking = {frozenset(link.between) for link in links if link.vlans is not None and vlan not in link.vlans}
     for end in ends:
@@ -45,14 +45,16 @@ def neighbours(
     return found
 
 
-def at_ports(device: Device, groups: Groups, vlan: int | None, there: Neighbours) -> dict[str, Written]:
+def per_port_settings(
+    device: Device, groups: Groups, vlan: int | None, there: Neighbours
+) -> dict[str, ScenarioValue]:
     """Return the IGMP or MLD settings of the ports that have a known neighbour."""
     of_vlan = groups.snooping.vlans.get(vlan) if vlan is not None else None
     settings = {**groups.snooping.settings, **(of_vlan.settings if of_vlan is not None else {})}
-    found: dict[str, Written] = {}
+    found: dict[str, ScenarioValue] = {}
     for name, key in _LISTS.items():
         text = str(settings.get(name, ""))
-        if names := _called(device, listed(text) or text.split(", "), there):
+        if names := _called(device, parse_port_list(text) or text.split(", "), there):
             found[key] = names
     entered: dict[str, tuple[str, ...]] = {}
     for entry in groups.static_groups:
@@ -63,15 +65,17 @@ def at_ports(device: Device, groups: Groups, vlan: int | None, there: Neighbours
     return found | ({_GROUPS: entered} if entered else {})
 
 
-def only_of(settings: Mapping[str, Written], names: Collection[str]) -> dict[str, Written]:
+def restrict_to_devices(
+    settings: Mapping[str, ScenarioValue], names: Collection[str]
+) -> dict[str, ScenarioValue]:
     """Return the settings without the per-port entries for devices that are not in ``names``."""
-    found: dict[str, Written] = {}
+    found: dict[str, ScenarioValue] = {}
     for key, value in settings.items():
         kept = value
         if key in _LISTS.values() and isinstance(value, tuple):
             kept = tuple(name for name in value if name in names)
         elif isinstance(value, Mapping):
-            kept = only_of(value, names)
+            kept = restrict_to_devices(value, names)
             if key == _GROUPS:
                 groups = {group: _among(ports, names) for group, ports in value.items()}
                 kept = {group: ports for group, ports in groups.items() if ports}
@@ -80,7 +84,7 @@ def only_of(settings: Mapping[str, Written], names: Collection[str]) -> dict[str
     return found
 
 
-def _among(ports: Written, names: Collection[str]) -> tuple[Written, ...]:
+def _among(ports: ScenarioValue, names: Collection[str]) -> tuple[ScenarioValue, ...]:
     return tuple(name for name in ports if name in names) if isinstance(ports, tuple) else ()
 
 
@@ -91,6 +95,6 @@ def _enter(found: dict[str, dict[str, str]], switch: str, ports: Iterable[Port |
 
 
 def _called(device: Device, ports: Iterable[str], there: Neighbours) -> tuple[str, ...]:
-    known = (port_called(device, name) for name in ports if name)
+    known = (find_port(device, name) for name in ports if name)
     names = (there.get(port.name, "") for port in known if port is not None)
     return tuple(dict.fromkeys(name for name in names if name))

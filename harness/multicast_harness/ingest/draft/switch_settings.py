@@ -11,13 +11,13 @@ from multicast_harness.ingest.configs.base.model import (
     Device,
     Feature,
     Groups,
-    Routed,
+    RoutedInterface,
     Settings,
     State,
     Value,
 )
-from multicast_harness.ingest.draft.model import Written
-from multicast_harness.ingest.draft.static_ports import NOBODY, Neighbours, at_ports
+from multicast_harness.ingest.draft.model import ScenarioValue
+from multicast_harness.ingest.draft.static_ports import NO_NEIGHBOURS, Neighbours, per_port_settings
 
 _SECONDS = {
     "interval": "query_interval",
@@ -36,12 +36,14 @@ _READ_BY_VERSION = frozenset({"comware", "comware-5", "huawei"})
 """Platforms on which the snooping version is the newest protocol version that the switch parses."""
 
 
-def of_vlan(device: Device, vlan: int | None, there: Neighbours = NOBODY) -> dict[str, Written]:
+def vlan_settings(
+    device: Device, vlan: int | None, there: Neighbours = NO_NEIGHBOURS
+) -> dict[str, ScenarioValue]:
     """Return the settings of a switch for a VLAN. Pass None for a switch without VLANs.
 
     ``there`` maps the ports to the devices connected in that VLAN.
     """
-    found = _snooping(device, vlan) | at_ports(device, device, vlan, there)
+    found = _snooping(device, vlan) | per_port_settings(device, device, vlan, there)
     version = _effective_settings(device.snooping, vlan).settings.get("version")
     if version is not None and device.platform in _READ_BY_VERSION:
         found["newest_version"] = version
@@ -50,15 +52,15 @@ def of_vlan(device: Device, vlan: int | None, there: Neighbours = NOBODY) -> dic
         found["querier"] = querier
     if not isinstance(querier, dict) and (address := _address(device, vlan)):
         found["address"] = address  # the source address if a querier is enabled later
-    mld = _snooping(device.mld, vlan) | at_ports(device, device.mld, vlan, there)
+    mld = _snooping(device.mld, vlan) | per_port_settings(device, device.mld, vlan, there)
     if (querier := _mld_querier(device, vlan)) is not None:
         mld["querier"] = querier
     return found | ({"mld": mld} if mld else {})
 
 
-def _snooping(groups: Groups, vlan: int | None) -> dict[str, Written]:
+def _snooping(groups: Groups, vlan: int | None) -> dict[str, ScenarioValue]:
     """Return the explicit IGMP or MLD snooping settings."""
-    found: dict[str, Written] = {}
+    found: dict[str, ScenarioValue] = {}
     snooping = _effective_settings(groups.snooping, vlan)
     if snooping.state in {State.ENABLED, State.DISABLED}:
         found["snooping"] = snooping.state is State.ENABLED
@@ -86,38 +88,38 @@ def _unregistered(settings: Settings) -> str | None:
     return None
 
 
-def _querier(device: Device, vlan: int | None) -> Written | None:
+def _querier(device: Device, vlan: int | None) -> ScenarioValue | None:
     """Return the settings of the router interface that queries in the VLAN, or of the snooping querier."""
     own = _effective_settings(device.querier, vlan)
     svi, address = _interface(device, vlan), _address(device, vlan)
-    if svi is not None and svi.asks:
-        querier: dict[str, Written] = {"address": address} if address else {}
+    if svi is not None and svi.is_igmp_querier:
+        querier: dict[str, ScenarioValue] = {"address": address} if address else {}
         if "igmp_version" in svi.settings:
             querier["version"] = svi.settings["igmp_version"]
         return querier | _settings(svi.settings, _ROUTER_SETTINGS) or True
     return _own_querier(own, str(own.settings.get("address", address)))
 
 
-def _mld_querier(device: Device, vlan: int | None) -> Written | None:
+def _mld_querier(device: Device, vlan: int | None) -> ScenarioValue | None:
     """Like ``_querier``, but for MLD, whose queriers use link-local addresses and are off by default."""
     svi, own = _interface(device, vlan), _effective_settings(device.mld.querier, vlan)
-    if svi is not None and svi.asks_mld:
+    if svi is not None and svi.is_mld_querier:
         return True
     address = str(own.settings.get("address", ""))
     return _own_querier(own, address if address.lower().startswith("fe80:") else "") or None
 
 
-def _own_querier(own: Feature, address: str) -> Written | None:
+def _own_querier(own: Feature, address: str) -> ScenarioValue | None:
     """Return the settings of the snooping querier, or None if it is not explicitly configured."""
     if own.state is not State.ENABLED:
         return False if own.state is State.DISABLED else None
-    settings: dict[str, Written] = {"address": address} if address else {}
+    settings: dict[str, ScenarioValue] = {"address": address} if address else {}
     settings |= _settings(own.settings, _SECONDS)
     settings |= {key: own.settings[name] for name, key in _COUNTS.items() if name in own.settings}
     return settings or True
 
 
-def _interface(device: Device, vlan: int | None) -> Routed | None:
+def _interface(device: Device, vlan: int | None) -> RoutedInterface | None:
     """Return the layer 3 interface of the switch in a VLAN."""
     return next(
         (interface for interface in device.routed.values() if vlan is not None and interface.vlan == vlan),
@@ -130,7 +132,7 @@ def _address(device: Device, vlan: int | None) -> str:
     return svi.address.partition("/")[0] if svi is not None and svi.address[:1].isdigit() else ""
 
 
-def _settings(settings: Settings, names: Mapping[str, str]) -> dict[str, Written]:
+def _settings(settings: Settings, names: Mapping[str, str]) -> dict[str, ScenarioValue]:
     return {key: _seconds(settings[name]) for name, key in names.items() if name in settings}
 
 

@@ -7,8 +7,8 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from multicast_harness.ingest.draft._cluster_text import without_secrets
-from multicast_harness.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch, Written
-from multicast_harness.ingest.draft.names import listed
+from multicast_harness.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch, ScenarioValue
+from multicast_harness.ingest.draft.names import join_names
 
 _PLAIN = re.compile(r"[A-Za-z0-9_./][A-Za-z0-9_./:@+-]*(?:(?<!:) [A-Za-z0-9_./(][A-Za-z0-9_./:@()-]*)*(?<!:)")
 _WORDS = frozenset({"on", "off", "yes", "no", "true", "false", "null", "y", "n"})
@@ -44,7 +44,7 @@ def _joined(lines: Iterable[str]) -> str:
 
 def _lines(draft: Draft, max_speed: int) -> Iterator[str]:
     physical = [switch for switch in draft.switches if switch.settings["profile"] not in _OF_HOSTS]
-    names = listed([switch.name for switch in physical or draft.switches])
+    names = join_names([switch.name for switch in physical or draft.switches])
     where = f"in VLAN {draft.vlan} on {names}" if draft.vlan is not None else f"on {names}"
     yield f"scenario: {_flow(f'The cluster {where}')}"
     yield "source: imported from device configurations"
@@ -60,7 +60,7 @@ def _lines(draft: Draft, max_speed: int) -> Iterator[str]:
         yield from _assumption_lines(assumption.as_data() for assumption in draft.assumptions)
 
 
-def _assumption_lines(entries: Iterable[Written]) -> Iterator[str]:
+def _assumption_lines(entries: Iterable[ScenarioValue]) -> Iterator[str]:
     yield _ASSUMPTIONS
     yield from (f"  - {_flow(entry)}" for entry in entries)
 
@@ -94,7 +94,9 @@ def _nodes(nodes: tuple[DraftNode, ...]) -> Iterator[str]:
     if any(not node.why for node in nodes):
         yield "  # Check where each node is connected. Entries with no port in their comment are guesses."
     if made_up := [node.name for node in nodes if node.has_made_up_address]:
-        yield f"  # The input has no address for {listed(made_up)}, so placeholder addresses were assigned."
+        yield (
+            f"  # The input has no address for {join_names(made_up)}, so placeholder addresses were assigned."
+        )
     yield "  nodes:"
     for node in nodes:
         yield from node_lines(node)
@@ -115,8 +117,8 @@ def node_lines(node: DraftNode) -> Iterator[str]:
         yield from (f"          {line}" for line in rules.splitlines())
 
 
-def _node_data(node: DraftNode) -> dict[str, Written]:
-    settings: dict[str, Written] = {"bond": node.bond} if node.bond else {"on": node.on}
+def _node_data(node: DraftNode) -> dict[str, ScenarioValue]:
+    settings: dict[str, ScenarioValue] = {"bond": node.bond} if node.bond else {"on": node.on}
     if node.vlan is not None:
         settings["vlan"] = node.vlan
     if node.address:
@@ -139,9 +141,9 @@ def link_line(link: DraftLink) -> str:
     return f"    - {_flow(_link_data(link))}" + (f"  # {link.why}" if link.why else "")
 
 
-def _link_data(link: DraftLink) -> Written:
+def _link_data(link: DraftLink) -> ScenarioValue:
     settings = {"vlan": link.vlan, "vlans": link.vlans, "mtu": link.mtu}
-    given: dict[str, Written] = {key: value for key, value in settings.items() if value is not None}
+    given: dict[str, ScenarioValue] = {key: value for key, value in settings.items() if value is not None}
     return {"between": link.between, **given} if given else link.between
 
 
@@ -188,7 +190,7 @@ def _key(name: str) -> str:
     return name if name == "on" or _WHOLE_NUMBER.fullmatch(name) else _flow(name)
 
 
-def _flow(value: Written | None) -> str:
+def _flow(value: ScenarioValue | None) -> str:
     """Format a value as single-line YAML, quoting strings that YAML would otherwise misread."""
     if value is None:
         return "null"

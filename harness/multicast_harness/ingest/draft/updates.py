@@ -27,9 +27,9 @@ from multicast_harness.ingest.draft._import_record import (
 )
 from multicast_harness.ingest.draft._switch_merge import digests, merge_switch, record_group
 from multicast_harness.ingest.draft._yaml_edit import KeyPath, edited, normalized
-from multicast_harness.ingest.draft.model import NO_CLUSTER, Draft, DraftSwitch, Written
-from multicast_harness.ingest.draft.names import speaks_of
-from multicast_harness.ingest.draft.static_ports import only_of
+from multicast_harness.ingest.draft.model import NO_CLUSTER, Draft, DraftSwitch, ScenarioValue
+from multicast_harness.ingest.draft.names import mentions
+from multicast_harness.ingest.draft.static_ports import restrict_to_devices
 from multicast_harness.ingest.draft.text import (
     _ASSUMPTIONS,
     _assumption_lines,
@@ -39,7 +39,7 @@ from multicast_harness.ingest.draft.text import (
     switch_lines,
 )
 from multicast_harness.scenario import source
-from multicast_harness.scenario.source.decoding import as_typed
+from multicast_harness.scenario.source.decoding import normalise_pasted_text
 
 _UNNAMED = Path("scenario")
 
@@ -53,7 +53,7 @@ class _Update:
     differences: tuple[Assumption, ...]
 
 
-def updated(before: str, draft: Draft) -> str | None:
+def update_scenario(before: str, draft: Draft) -> str | None:
     """Return a scenario with updated switches and assumptions, or None if it cannot be updated."""
     try:
         return _update(before, draft, _UNNAMED).text
@@ -182,7 +182,7 @@ def _error(file: Path, message: str) -> ScenarioError:
 def _editable(before: str) -> str:
     """Return the text with Unix line endings, and with the loader's repairs if it needs them."""
     text = before.removeprefix("\ufeff").replace("\r\n", "\n").replace("\r", "\n")
-    typed = as_typed(text)
+    typed = normalise_pasted_text(text)
     return text if _without_comments(typed) == _without_comments(text) else typed
 
 
@@ -207,7 +207,9 @@ def _fitted(switch: DraftSwitch, network: Data) -> DraftSwitch:
     """Return a switch without the settings that conflict with the nodes and links of the scenario."""
     was = mapping(network.get("switches")).get(switch.name)
     switch = _without_addresses(switch, mapping(was), _node_addresses(network))
-    return replace(switch, settings=only_of(switch.settings, _connected_devices(network, switch.name)))
+    return replace(
+        switch, settings=restrict_to_devices(switch.settings, _connected_devices(network, switch.name))
+    )
 
 
 def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
@@ -218,7 +220,7 @@ def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
     if assumption.kind is not AssumptionKind.GUESS:
         return False
     nodes, drafted = compare.nodes_of(network), compare.network_of(draft)
-    named = [node for node in draft.nodes if speaks_of(assumption.reason, node.name)]
+    named = [node for node in draft.nodes if mentions(assumption.reason, node.name)]
     if named:
         return all(
             not compare.is_placed(draft, node)
@@ -230,16 +232,16 @@ def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
     guessed = [
         frozenset(link.between)
         for link in draft.links
-        if not link.why and all(speaks_of(assumption.reason, name) for name in link.between)
+        if not link.why and all(mentions(assumption.reason, name) for name in link.between)
     ]
     linked = frozenset().union(*written)
     return bool(guessed) and all(ends not in written and ends <= linked for ends in guessed)
 
 
-def missing(before: str, draft: Draft) -> Iterator[str]:
+def missing_entries(before: str, draft: Draft) -> Iterator[str]:
     """Yield scenario lines for the nodes and links that are new since the file was written."""
     network = _network(before)
-    nodes = [node for node in draft.nodes if node.why and not speaks_of(before, node.name)]
+    nodes = [node for node in draft.nodes if node.why and not mentions(before, node.name)]
     if nodes:
         yield "  nodes:"
         yield from (line for node in nodes for line in node_lines(node))
@@ -282,11 +284,11 @@ def _without_addresses(switch: DraftSwitch, was: Data, held: frozenset[str] | No
     old = [mapping(vlan) for vlan in mapping(was.get("vlans")).values()]
     had = [place.get("address") for vlan in old for place in (vlan, mapping(vlan.get("querier")))]
 
-    def stays(key: str, value: Written) -> bool:
+    def stays(key: str, value: ScenarioValue) -> bool:
         is_free = held is not None and str(value) not in held
         return key != "address" or is_free or value in had
 
-    kept: dict[str, Written] = {
+    kept: dict[str, ScenarioValue] = {
         number: {key: value for key, value in settings.items() if stays(key, value)}
         for number, settings in vlans.items()
         if isinstance(settings, Mapping)

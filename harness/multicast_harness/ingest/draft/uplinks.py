@@ -54,14 +54,14 @@ def uplink(found: Sequence[Configuration], name: str, address: str, subnet: str 
             if address and own == address:
                 return _trace_uplink(host, interface, own)
     for host in found:
-        if name.lower() in map(str.lower, names_of(host)):
+        if name.lower() in map(str.lower, possible_host_names(host)):
             ways = [_trace_uplink(host, interface, own) for interface, own in _addresses(host.device)]
             ways += [
                 _trace_uplink(host, bridge.name, "")
                 for bridge in host.device.bridges.values()
                 if bridge.ports
             ]
-            inside = (way for way in ways if is_in(way.address, subnet))
+            inside = (way for way in ways if is_in_subnet(way.address, subnet))
             return next(inside, None) or next((way for way in ways if way.bridge or way.bond), None)
     return None
 
@@ -72,7 +72,7 @@ def is_host(one: Configuration) -> bool:
     return not one.platform.profile and bool(device.bridges or device.routed or device.lags or device.ports)
 
 
-def names_of(one: Configuration) -> tuple[str, ...]:
+def possible_host_names(one: Configuration) -> tuple[str, ...]:
     """Return the possible names of a host, from its configuration or else its file and directory names."""
     if one.device.host:
         return tuple(dict.fromkeys((one.device.host, one.device.host.partition(".")[0])))
@@ -81,7 +81,7 @@ def names_of(one: Configuration) -> tuple[str, ...]:
     return tuple(word for word in words if word[:1].isalpha() and not _GENERIC_FILE_WORD.fullmatch(word))
 
 
-def is_in(address: str, network: str) -> bool:
+def is_in_subnet(address: str, network: str) -> bool:
     """Return whether an address is in a network, given as a network or as an interface address."""
     try:
         return ip_address(address) in IPv4Interface(network).network

@@ -8,11 +8,11 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
-from multicast_harness.ingest.draft.attachment_points import places
-from multicast_harness.ingest.draft.cabling import Cabling
+from multicast_harness.ingest.draft.attachment_points import find_attachment_points
+from multicast_harness.ingest.draft.cabling import DiscoveredLinks
 from multicast_harness.ingest.draft.model import GUESSED_VLAN
 from multicast_harness.ingest.draft.ports import access_ports
-from multicast_harness.ingest.draft.uplinks import is_in, uplink
+from multicast_harness.ingest.draft.uplinks import is_in_subnet, uplink
 
 _CLUSTER_VLAN_NAME = re.compile(r"cluster|corosync|heart-?beat|\bha\b|ring|pve|ceph|ipmi", re.IGNORECASE)
 
@@ -20,7 +20,7 @@ _CLUSTER_VLAN_NAME = re.compile(r"cluster|corosync|heart-?beat|\bha\b|ring|pve|c
 def cluster_vlan(
     devices: Mapping[str, Device],
     hosts: Sequence[Configuration],
-    cables: Cabling,
+    cables: DiscoveredLinks,
     nodes: Mapping[str, str],
 ) -> tuple[int | None, str]:
     """Return the cluster's VLAN and the reason for choosing it. ``nodes`` maps node names to addresses."""
@@ -48,7 +48,7 @@ def _by_address(
     for name, device in devices.items():
         for interface in device.routed.values():
             if interface.vlan is not None and any(
-                is_in(address, interface.address) for address in nodes.values()
+                is_in_subnet(address, interface.address) for address in nodes.values()
             ):
                 port = f"{interface.name} on {name}"
                 reason = f"{port} has the address {interface.address}, in the cluster nodes' subnet"
@@ -61,7 +61,7 @@ def _by_address(
 
 
 def _by_ports(
-    devices: Mapping[str, Device], cables: Cabling, nodes: Mapping[str, str]
+    devices: Mapping[str, Device], cables: DiscoveredLinks, nodes: Mapping[str, str]
 ) -> tuple[int, str] | None:
     """Find the VLAN from the ports of the nodes, if they are all in the same VLAN."""
     found = set(_vlans_of_ports(devices, cables, nodes))
@@ -70,8 +70,8 @@ def _by_ports(
 
 
 def _vlans_of_ports(
-    devices: Mapping[str, Device], cables: Cabling, nodes: Mapping[str, str]
+    devices: Mapping[str, Device], cables: DiscoveredLinks, nodes: Mapping[str, str]
 ) -> Iterator[int | None]:
     for name, address in nodes.items():
-        for place in places(devices, cables, None, (name, address)):
+        for place in find_attachment_points(devices, cables, None, (name, address)):
             yield place.vlan

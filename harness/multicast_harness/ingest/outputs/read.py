@@ -25,9 +25,14 @@ from multicast_harness.diagnostics.diagnosis.facts import (
 )
 from multicast_harness.ingest.outputs import embedded_configs
 from multicast_harness.ingest.outputs.base._signatures import signature_lines
-from multicast_harness.ingest.outputs.base._symptoms import is_harmless_command, symptom, unknown_gaps
-from multicast_harness.ingest.outputs.base.output_format import Block, Shape, Sheet, quick
-from multicast_harness.ingest.outputs.base.text import Line, heading, lines_of, prompt
+from multicast_harness.ingest.outputs.base._symptoms import find_symptom, is_harmless_command, unknown_gaps
+from multicast_harness.ingest.outputs.base.output_format import (
+    Block,
+    OutputFormat,
+    ParseContext,
+    build_prefilter,
+)
+from multicast_harness.ingest.outputs.base.text import Line, numbered_lines, parse_heading, parse_prompt
 from multicast_harness.ingest.outputs.cluster import cluster_status, corosync
 from multicast_harness.ingest.outputs.firewall import firewall_log, firewalls, front_ends
 from multicast_harness.ingest.outputs.hosts import (
@@ -52,37 +57,37 @@ from multicast_harness.ingest.outputs.switching import (
     vrp,
 )
 
-SHAPES: tuple[Shape, ...] = (
-    *probe_reports.SHAPES,
-    *linux.SHAPES,
-    *addresses.SHAPES,
-    *listen_summary.SHAPES,
-    *firewalls.SHAPES,
-    *firewall_log.SHAPES,
-    *front_ends.SHAPES,
-    *tcpdump.SHAPES,
-    *memberships.SHAPES,
-    *kernel_settings.SHAPES,
-    *join_errors.SHAPES,
-    *corosync.SHAPES,
-    *cluster_status.SHAPES,
-    *tunnels.SHAPES,
-    *cisco.SHAPES,
-    *nexus.SHAPES,
-    *catalyst_hardware.SHAPES,
-    *router_interfaces.SHAPES,
-    *router_groups.SHAPES,
-    *frr.SHAPES,
-    *daemons.SHAPES,
-    *querier_detail.SHAPES,
-    *hp.SHAPES,
-    *vrp.SHAPES,
-    *switches.SHAPES,
-    *small_switches.SHAPES,
-    *fastpath.SHAPES,
-    *ping.SHAPES,
+FORMATS: tuple[OutputFormat, ...] = (
+    *probe_reports.FORMATS,
+    *linux.FORMATS,
+    *addresses.FORMATS,
+    *listen_summary.FORMATS,
+    *firewalls.FORMATS,
+    *firewall_log.FORMATS,
+    *front_ends.FORMATS,
+    *tcpdump.FORMATS,
+    *memberships.FORMATS,
+    *kernel_settings.FORMATS,
+    *join_errors.FORMATS,
+    *corosync.FORMATS,
+    *cluster_status.FORMATS,
+    *tunnels.FORMATS,
+    *cisco.FORMATS,
+    *nexus.FORMATS,
+    *catalyst_hardware.FORMATS,
+    *router_interfaces.FORMATS,
+    *router_groups.FORMATS,
+    *frr.FORMATS,
+    *daemons.FORMATS,
+    *querier_detail.FORMATS,
+    *hp.FORMATS,
+    *vrp.FORMATS,
+    *switches.FORMATS,
+    *small_switches.FORMATS,
+    *fastpath.FORMATS,
+    *ping.FORMATS,
 )
-_MAY_BEGIN = quick(SHAPES)
+_MAY_BEGIN = build_prefilter(FORMATS)
 _JSON = re.compile(r"^\s*(?:\[\s*(?:\{|$)|\{\s*(?:\"|$))")
 _NOISE = re.compile(
     r"^\{master(?::\d+)?\}$|^\[edit[\w .-]*\]$|^\^[CZ]$|^<\?xml "
@@ -117,7 +122,7 @@ class Section:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Reading:
+class ParsedOutput:
     """The result of parsing a text: its sections in order, and the unrecognised lines.
 
     ``gaps`` are the lines that may indicate a problem although no fact represents them, and the subjects that
@@ -139,16 +144,16 @@ class Reading:
 class _Part:
     """The lines being collected for a block. A part without a shape is JSON, a configuration or unknown."""
 
-    shape: Shape | None
+    shape: OutputFormat | None
     host: str
     command: str
     lines: list[Line]
     is_json: bool = False
 
 
-def read(text: str, source: str = "") -> Reading:
+def read(text: str, source: str = "") -> ParsedOutput:
     """Parse a text. ``source`` is the name used in line references, typically a file name."""
-    lines = _with_names(_dedent(lines_of(text)))
+    lines = _with_names(_dedent(numbered_lines(text)))
     sections: list[Section] = []
     unknown: list[Line] = []
     gaps: list[Gap] = []
@@ -170,16 +175,16 @@ def read(text: str, source: str = "") -> Reading:
     unknown = sorted((line for line in unknown if line.number not in signature), key=lambda line: line.number)
     sections.sort(key=lambda section: section.first)
     gaps += unknown_gaps(unknown, source, incidental)
-    reading = Reading(source=source, sections=tuple(sections), unknown=tuple(unknown), gaps=tuple(gaps))
-    return together((embedded_configs.with_configurations(reading, lines, unparsed),))[0]
+    reading = ParsedOutput(source=source, sections=tuple(sections), unknown=tuple(unknown), gaps=tuple(gaps))
+    return resolve_omping_hosts((embedded_configs.with_configurations(reading, lines, unparsed),))[0]
 
 
-def _gaps(name: str, sheet: Sheet, lines: Sequence[Line]) -> Iterator[Gap]:
+def _gaps(name: str, sheet: ParseContext, lines: Sequence[Line]) -> Iterator[Gap]:
     """Yield the gaps that a parser reported, and the symptoms in the other lines that it accepted."""
     yield from sheet.gaps
     reported = {gap.at.line for gap in sheet.gaps if gap.at is not None and gap.kind is GapKind.UNEXPLAINED}
     for number in sorted(sheet.understood - reported):
-        if reason := symptom(name, lines[number - 1].text):
+        if reason := find_symptom(name, lines[number - 1].text):
             yield Gap(
                 kind=GapKind.UNEXPLAINED, reason=reason, at=Place(source=sheet.block.source, line=number)
             )
@@ -199,7 +204,7 @@ def _incidental(part: _Part, understood: set[int]) -> Iterator[int]:
         yield line.number
 
 
-def together(readings: Sequence[Reading]) -> tuple[Reading, ...]:
+def resolve_omping_hosts(readings: Sequence[ParsedOutput]) -> tuple[ParsedOutput, ...]:
     """Determine the host of each omping output, using the peer names in all readings.
 
     omping lists its peers but not itself. Its host is taken from the prompt or command line, or is the one
@@ -220,21 +225,21 @@ def together(readings: Sequence[Reading]) -> tuple[Reading, ...]:
     )
 
 
-def _sheets(part: _Part, block: Block) -> Iterable[tuple[str, Sheet]]:
+def _sheets(part: _Part, block: Block) -> Iterable[tuple[str, ParseContext]]:
     if part.shape is not None:
         return [
             (sheet.name or part.shape.name, sheet) for sheet in part.shape.read(block, part.shape.verified)
         ]
     if not part.is_json:
         return []
-    sheet = Sheet(block=block)
+    sheet = ParseContext(block=block)
     if linux.read_json(sheet):
         return [("JSON of bridge or ip", sheet)]
     daemons.read_json(sheet)
     return [("JSON of mctl or FRRouting", sheet)]
 
 
-def _section(name: str, sheet: Sheet) -> Section:
+def _section(name: str, sheet: ParseContext) -> Section:
     return Section(
         name=name,
         host=sheet.block.host,
@@ -268,7 +273,7 @@ def _parts(lines: Sequence[Line]) -> list[_Part]:
                 parts.append(part)
             of_hosts[before["host"]].lines.append(rest)
             continue
-        parsed_prompt = prompt(line.text)
+        parsed_prompt = parse_prompt(line.text)
         if parsed_prompt is not None:
             host, command, open_part = parsed_prompt.host or host, parsed_prompt.command, None
             continue
@@ -286,11 +291,15 @@ def _parts(lines: Sequence[Line]) -> list[_Part]:
             open_part = _Part(shape=begun, host=host, command=command, lines=[])
             parts.append(open_part)
         elif (
-            begun is None and not embedded_configs.BEGINS.match(line.text) and (named := _heading(lines, at))
+            begun is None
+            and not embedded_configs.CONFIG_START.match(line.text)
+            and (named := _heading(lines, at))
         ):
             host, command, open_part = named, "", None
             continue
-        elif open_part is None or (open_part.shape is not None and embedded_configs.BEGINS.match(line.text)):
+        elif open_part is None or (
+            open_part.shape is not None and embedded_configs.CONFIG_START.match(line.text)
+        ):
             open_part = _Part(shape=None, host=host, command=command, lines=[])
             parts.append(open_part)
         open_part.lines.append(line)
@@ -310,7 +319,7 @@ def _with_names(lines: Sequence[Line]) -> tuple[Line, ...]:
     found = list(lines)
     for at, (line, following) in enumerate(pairwise(lines)):
         if "cat /" in line.text and following.text.isdigit():
-            parsed_prompt = prompt(line.text)
+            parsed_prompt = parse_prompt(line.text)
             if parsed_prompt is not None and (match := _ONE_VALUE.match(parsed_prompt.command)) is not None:
                 found[at + 1] = replace(following, text=f"{match['path']}:{following.text}")
     return tuple(found)
@@ -335,7 +344,7 @@ def _dedent(lines: Sequence[Line]) -> tuple[Line, ...]:
     return tuple(found)
 
 
-def _begins(text: str, first: Shape | None = None) -> Shape | None:
+def _begins(text: str, first: OutputFormat | None = None) -> OutputFormat | None:
     """Return the format that starts at this line, or None. ``first`` is tried before the others."""
     if not text or len(text) > _MAX_LINE_LENGTH:
         return None
@@ -343,14 +352,14 @@ def _begins(text: str, first: Shape | None = None) -> Shape | None:
         return first
     if not _MAY_BEGIN(text):
         return None
-    return next((shape for shape in SHAPES if shape.begins.search(text)), None)
+    return next((shape for shape in FORMATS if shape.begins.search(text)), None)
 
 
 def _heading(lines: Sequence[Line], at: int) -> str:
     """Return the host named by a heading line if a known format follows it, otherwise an empty string."""
-    named = heading(lines[at].text)
+    named = parse_heading(lines[at].text)
     marked = lines[at].text.startswith(("==", "--", "##", "**"))
-    if at and not marked and lines[at - 1].text and prompt(lines[at - 1].text) is None:
+    if at and not marked and lines[at - 1].text and parse_prompt(lines[at - 1].text) is None:
         return ""
     following = next((line for line in lines[at + 1 : at + 4] if line.text), None)
     if not named or following is None:
@@ -362,8 +371,8 @@ def _starts_section(text: str) -> bool:
     """Return whether a line is a prompt, or the first line of a known output or configuration."""
     return (
         _begins(text) is not None
-        or prompt(text) is not None
-        or embedded_configs.BEGINS.match(text) is not None
+        or parse_prompt(text) is not None
+        or embedded_configs.CONFIG_START.match(text) is not None
     )
 
 
@@ -381,7 +390,7 @@ def _json_end(lines: Sequence[Line], at: int) -> int:
 def _named(section: Section, all_nodes: Sequence[str], several: Sequence[str]) -> Section:
     peers = _peers(section)
     missing = [name for name in several if name not in peers]
-    listed = [name for name in probe_reports.arguments(section.command) if name not in peers]
+    listed = [name for name in probe_reports.node_arguments(section.command) if name not in peers]
     # The name above the first of several outputs does not apply to outputs that list it as a peer.
     host = section.host if section.host not in peers else ""
     if host not in all_nodes:

@@ -20,7 +20,7 @@ _MAX_STALE_ENTRIES = 1024
 K = TypeVar("K")
 
 
-def moment(now: float, interval_s: float) -> float:
+def deadline_after(now: float, interval_s: float) -> float:
     """Return the deadline ``interval_s`` after ``now``. An interval of 0 never expires."""
     return now + interval_s if interval_s else math.inf
 
@@ -99,11 +99,12 @@ class Deadlines(Generic[K]):
     def timer(self, key: K) -> Timer[K] | None:
         """Return the key's timer, so that the caller can update ``due`` without another lookup.
 
-        Return None if the key is not set. A caller that moves ``due`` before ``queued`` must call ``sooner``.
+        Return None if the key is not set. A caller that moves ``due`` before ``queued`` must call
+        ``requeue``.
         """
         return self._timers.get(key)
 
-    def sooner(self, timer: Timer[K]) -> None:
+    def requeue(self, timer: Timer[K]) -> None:
         """Requeue a running timer whose deadline is now earlier than its heap entry."""
         self._queue(timer)
 
@@ -167,7 +168,7 @@ class Deadlines(Generic[K]):
         heapq.heapify(heap)
 
 
-class FewDeadlines(Generic[K]):
+class SmallDeadlines(Generic[K]):
     """Like ``Deadlines``, but for a few keys. Every change rescans them and caches the earliest deadline."""
 
     __slots__ = ("_due", "next_s")

@@ -75,12 +75,12 @@ class Dialect(Enum):
         return 2 if self is Dialect.IGMP else 1
 
     @property
-    def before_records(self) -> int:
+    def report_header_bytes(self) -> int:
         """The number of octets that precede a report's records in the IP packet, including Router Alert."""
         return 24 + 8 if self is Dialect.IGMP else 40 + 8 + 8
 
     @property
-    def sources_of_a_query(self) -> int:
+    def max_query_sources(self) -> int:
         """The maximum number of sources in one query on Ethernet.
 
         See RFC 3376 section 4.1.8 and RFC 3810 section 5.1.10.
@@ -99,7 +99,7 @@ class Dialect(Enum):
             case _:
                 assert_never(message)
 
-    def speaks(self, address: Address) -> bool:
+    def matches_family(self, address: Address) -> bool:
         """Return whether the address belongs to this protocol's address family."""
         return self is Dialect.of(address)
 
@@ -198,13 +198,13 @@ def read(frame: bytes) -> tuple[Dialect, ControlFrame] | None:
     return None if found is None else (dialect, found)
 
 
-def is_of_a_member(frame: bytes) -> bool:
+def is_report_or_leave(frame: bytes) -> bool:
     """Return whether a frame is a well-formed report or leave."""
     found = read(frame)
     return found is not None and not isinstance(found[1].message, Query)
 
 
-def asks_everybody(frame: bytes) -> bool:
+def is_general_query(frame: bytes) -> bool:
     """Return whether a frame is a general query."""
     found = read(frame)
     return found is not None and isinstance(found[1].message, Query) and found[1].message.group is None
@@ -237,7 +237,7 @@ def can_have_members(group: Address) -> bool:
     return number >> 120 == _MULTICAST_V6 and group != mld.ALL_NODES
 
 
-def of_the_link(group: Address) -> bool:
+def is_link_local_group(group: Address) -> bool:
     """Return whether a group is never routed: 224.0.0.0/24, or an IPv6 scope up to link-local.
 
     These groups are used by infrastructure protocols such as neighbour discovery, routing and mDNS.

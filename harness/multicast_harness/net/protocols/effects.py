@@ -59,7 +59,7 @@ class SourceFilter:
         return " ".join((self.mode.value, *map(str, self.sources)))
 
 
-EVERY_SOURCE = SourceFilter()
+ANY_SOURCE = SourceFilter()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -81,7 +81,7 @@ class TableChange:
     port: str = ""
     group: Address | None = None
     address: Address | None = None
-    filter: SourceFilter = EVERY_SOURCE
+    filter: SourceFilter = ANY_SOURCE
     cause: Cause
 
 

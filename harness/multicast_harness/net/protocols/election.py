@@ -23,16 +23,16 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from multicast_harness.net.protocols.causes import Cause, CauseKind, caused_by
-from multicast_harness.net.protocols.deadlines import Deadlines, moment
+from multicast_harness.net.protocols.deadlines import Deadlines, deadline_after
 from multicast_harness.net.protocols.effects import Effect, Table, TableChange
 from multicast_harness.net.wire.membership import Address
 
-MOST_HEARD = 64
+MAX_OTHER_QUERIERS = 64
 """Maximum number of other queriers tracked, so forged queries (RFC 9776 section 9) cannot exhaust memory."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Believed:
+class ElectedQuerier:
     """The elected querier as seen by a device. ``port`` is empty if it is the device itself."""
 
     address: Address
@@ -55,19 +55,19 @@ class Election:
         """The device's own source address before it withdrew, and the time until which it still counts."""
         self._other_queriers: Deadlines[Address] = Deadlines()
         self._ports: dict[Address, str] = {}
-        self._elected: Believed | None = None
+        self._elected: ElectedQuerier | None = None
 
     @property
-    def believed(self) -> Believed | None:
+    def elected(self) -> ElectedQuerier | None:
         """The current querier, or None if none is known."""
         return self._elected
 
     @property
     def won(self) -> bool:
         """Whether the device itself is the querier."""
-        return self._own is not None and self._elected == Believed(address=self._own, port="")
+        return self._own is not None and self._elected == ElectedQuerier(address=self._own, port="")
 
-    def stand(self, own: Address, cause: Cause) -> list[Effect]:
+    def enter(self, own: Address, cause: Cause) -> list[Effect]:
         """Enter the election with this address.
 
         The device wins immediately unless a better querier is known or, with ``first_come``, any other
@@ -102,7 +102,7 @@ class Election:
             return True
         return int(source) <= int(believed.address)
 
-    def hear(self, source: Address, port: str, now: float) -> list[Effect]:
+    def receive_query(self, source: Address, port: str, now: float) -> list[Effect]:
         """Process a query received from ``source``."""
         if source.is_unspecified and not self.zero_address_wins:
             return []
@@ -111,12 +111,12 @@ class Election:
                 return []
             self._other_queriers.clear()
             self._ports.clear()
-        if source not in self._other_queriers and len(self._other_queriers) >= MOST_HEARD:
+        if source not in self._other_queriers and len(self._other_queriers) >= MAX_OTHER_QUERIERS:
             highest = max(self._other_queriers.pending(), key=int)
             if int(source) > int(highest):
                 return []
             self._forget(highest)
-        self._other_queriers.set(source, moment(now, self.interval_s))
+        self._other_queriers.set(source, deadline_after(now, self.interval_s))
         self._ports[source] = port
         return self._update_winner(caused_by(CauseKind.QUERY, source))
 
@@ -128,13 +128,13 @@ class Election:
             effects += self._update_winner(caused_by(CauseKind.QUERIER_SILENT, address))
         return effects
 
-    def rest(self, cause: Cause) -> list[Effect]:
+    def suspend(self, cause: Cause) -> list[Effect]:
         """Withdraw and report no querier until the election is resumed. Other queriers stay remembered."""
         self._own = None
         self._suspended = True
         return self._update_winner(cause)
 
-    def wake(self, cause: Cause) -> list[Effect]:
+    def resume(self, cause: Cause) -> list[Effect]:
         """Resume a suspended election, restoring the previous querier unless it has timed out."""
         self._suspended = False
         return self._update_winner(cause)
@@ -156,13 +156,13 @@ class Election:
         self._other_queriers.discard(address)
         del self._ports[address]
 
-    def _winner(self) -> Believed | None:
+    def _winner(self) -> ElectedQuerier | None:
         if self._suspended:
             return None
         other = min(self._other_queriers.pending(), key=int, default=None)
         if self._own is not None and (other is None or not self._beats_own(other)):
-            return Believed(address=self._own, port="")
-        return None if other is None else Believed(address=other, port=self._ports[other])
+            return ElectedQuerier(address=self._own, port="")
+        return None if other is None else ElectedQuerier(address=other, port=self._ports[other])
 
     def _beats_own(self, other: Address) -> bool:
         """Return whether another querier beats this device.

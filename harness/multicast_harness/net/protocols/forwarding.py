@@ -14,7 +14,7 @@ from multicast_harness.net.protocols.effects import ForwardingMode, Unregistered
 from multicast_harness.net.protocols.snooping_config import FloodUntil, SnoopingConfig
 from multicast_harness.net.wire.membership import Address
 
-Wanted = tuple[bool, Unregistered, CauseKind]
+ModeDecision = tuple[bool, Unregistered, CauseKind]
 """Whether to prune, the rule for unregistered groups, and the reason."""
 
 
@@ -32,14 +32,14 @@ class Forwarding:
         """Whether pruning is currently disabled."""
         return self._mode is not None and not self._mode[0]
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Reset to the power-on state, so that the mode is reported again."""
         self._mode = None
         self._querier_was_known = False
         self._grace_until_s = None
         self._flood_queries_left = 0
 
-    def hosts_have_answered(self) -> None:
+    def skip_grace_period(self) -> None:
         """Skip the grace period when a querier next becomes known, because hosts have already answered it."""
         self._querier_was_known = True
 
@@ -47,7 +47,7 @@ class Forwarding:
         """Flood all multicast until this many general queries have been received or sent."""
         self._flood_queries_left = queries
 
-    def queries_passed(self, count: int = 1) -> None:
+    def count_queries(self, count: int = 1) -> None:
         """Count general queries that the switch received or that its own querier sent."""
         self._flood_queries_left = max(self._flood_queries_left - count, 0)
 
@@ -55,14 +55,14 @@ class Forwarding:
         """Return the time at which the grace period ends, or None if there is none."""
         return self._grace_until_s
 
-    def off(self, config: SnoopingConfig, cause: Cause) -> list[ForwardingMode]:
+    def disable_pruning(self, config: SnoopingConfig, cause: Cause) -> list[ForwardingMode]:
         """Disable pruning."""
         self._grace_until_s = None
         if self._mode == (False, config.unregistered):
             return []
         return self._change(False, config.unregistered, cause)
 
-    def settle(
+    def update(
         self,
         config: SnoopingConfig,
         querier: Address | None,
@@ -96,7 +96,7 @@ class Forwarding:
         self._mode = (snooping, unregistered)
         return [ForwardingMode(snooping=snooping, unregistered=unregistered, cause=cause)]
 
-    def _wanted(self, config: SnoopingConfig, querier: Address | None, has_router_port: bool) -> Wanted:
+    def _wanted(self, config: SnoopingConfig, querier: Address | None, has_router_port: bool) -> ModeDecision:
         rule = config.unregistered
         match config.flood_until:
             case FloodUntil.NEVER:

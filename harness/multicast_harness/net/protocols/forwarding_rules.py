@@ -11,7 +11,7 @@ from __future__ import annotations
 from enum import Enum
 from typing import assert_never
 
-from multicast_harness.net.protocols.dialect import never_pruned, of_the_link
+from multicast_harness.net.protocols.dialect import is_link_local_group, never_pruned
 from multicast_harness.net.protocols.effects import (
     FilterMode,
     ForwardingMode,
@@ -127,7 +127,7 @@ class ForwardingTables:
         by_mac = settings.lookup is Lookup.MAC
         if (
             never_pruned(group)
-            or (settings.floods_link_groups and of_the_link(group))
+            or (settings.floods_link_groups and is_link_local_group(group))
             or (by_mac and multicast_mac(group).startswith(_LINK_MACS))
         ):
             return ForwardingRule.NEVER_PRUNED

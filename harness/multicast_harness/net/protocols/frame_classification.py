@@ -10,9 +10,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from multicast_harness.net.protocols.deadlines import Timer
-from multicast_harness.net.protocols.header_checks import passes
+from multicast_harness.net.protocols.header_checks import passes_header_checks
 from multicast_harness.net.protocols.learning import MemberLearning
-from multicast_harness.net.protocols.membership import Entry, KnownEntry
+from multicast_harness.net.protocols.membership import CachedEntry, Entry
 from multicast_harness.net.protocols.snooping_config import RelayTo, SnoopingConfig
 from multicast_harness.net.wire import membership
 from multicast_harness.net.wire.malformed import Malformed
@@ -26,7 +26,7 @@ Renewal = tuple[Timer[Entry], float]
 
 
 @dataclass(slots=True, eq=False)
-class FrameMeaning:
+class FrameClassification:
     """The classification of a frame received on ``port`` under one configuration.
 
     ``entry`` is the membership that the frame refreshes, or None if the frame may have any other effect. The
@@ -36,22 +36,22 @@ class FrameMeaning:
 
     config: SnoopingConfig
     port: str
-    entry: KnownEntry | None = None
+    entry: CachedEntry | None = None
     to: RelayTo = RelayTo.ROUTER_PORTS
     ports: Sequence[str] = ()
     onward: Sequence[str] = ()
     renewal: Renewal | None = None
 
 
-class FrameMeanings:
+class FrameClassifier:
     """The most recent classification of each frame."""
 
     def __init__(self, learning: MemberLearning) -> None:
         self._learning = learning
-        self._by_frame: dict[bytes, FrameMeaning] = {}
-        self._by_entry: dict[tuple[str, Address | None, RelayTo], FrameMeaning] = {}
+        self._by_frame: dict[bytes, FrameClassification] = {}
+        self._by_entry: dict[tuple[str, Address | None, RelayTo], FrameClassification] = {}
 
-    def of(self, port: str, frame: bytes, config: SnoopingConfig) -> FrameMeaning:
+    def classify(self, port: str, frame: bytes, config: SnoopingConfig) -> FrameClassification:
         """Classify a frame received on ``port`` by a switch with this configuration."""
         meaning = self._by_frame.get(frame)
         if meaning is not None and meaning.port == port and meaning.config is config:
@@ -62,16 +62,16 @@ class FrameMeanings:
         meaning = self._by_frame[frame] = self._read(port, frame, config)
         return meaning
 
-    def _read(self, port: str, frame: bytes, config: SnoopingConfig) -> FrameMeaning:
+    def _read(self, port: str, frame: bytes, config: SnoopingConfig) -> FrameClassification:
         try:
             read = config.dialect.parse(frame)
         except Malformed:
             return self._shared(config, port)
-        if read is None or config.report_suppression or not passes(config, read):
+        if read is None or config.report_suppression or not passes_header_checks(config, read):
             return self._shared(config, port)
-        if config.refuses(read.message, port):
+        if config.rejects(read.message, port):
             return self._shared(config, port)
-        if not config.reads(router_alert=read.router_alert) or not config.understands(read.message):
+        if not config.recognises(router_alert=read.router_alert) or not config.understands(read.message):
             return self._shared(config, port)
         match read.message:
             case membership.Report(version=version) as report:
@@ -91,10 +91,10 @@ class FrameMeanings:
         port: str,
         group: Address | None = None,
         to: RelayTo = RelayTo.ROUTER_PORTS,
-    ) -> FrameMeaning:
+    ) -> FrameClassification:
         key = (port, group, to)
         found = self._by_entry.get(key)
         if found is None or found.config is not config:
-            entry = None if group is None else KnownEntry((group, port))
-            found = self._by_entry[key] = FrameMeaning(config, port, entry, to)
+            entry = None if group is None else CachedEntry((group, port))
+            found = self._by_entry[key] = FrameClassification(config, port, entry, to)
         return found

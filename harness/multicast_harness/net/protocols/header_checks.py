@@ -10,7 +10,7 @@ from multicast_harness.net.wire import membership
 _INTERNETWORK_CONTROL = 0xC0
 
 
-def passes(config: SnoopingConfig, read: membership.ControlFrame) -> bool:
+def passes_header_checks(config: SnoopingConfig, read: membership.ControlFrame) -> bool:
     """Return whether a message passes the configured header checks (RFC 9776 section 4).
 
     One check always applies: an MLD query must come from a link-local address (RFC 9777 section 5.1.14), or

@@ -16,13 +16,19 @@ from random import Random
 from typing import assert_never
 
 from multicast_harness.net.protocols import report_size
-from multicast_harness.net.protocols.deadlines import FewDeadlines
+from multicast_harness.net.protocols.deadlines import SmallDeadlines
 from multicast_harness.net.protocols.dialect import Dialect, never_reported
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, Effect, FilterMode, Send, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, Effect, FilterMode, Send, SourceFilter
 from multicast_harness.net.protocols.host_config import HostConfig
-from multicast_harness.net.protocols.host_state import Change, Due, Joined, Timer, Usual
-from multicast_harness.net.protocols.intents import heard, said
-from multicast_harness.net.protocols.query_validation import is_strange
+from multicast_harness.net.protocols.host_state import (
+    JoinedGroup,
+    PendingChange,
+    RepeatedQuery,
+    Timer,
+    TimerPurpose,
+)
+from multicast_harness.net.protocols.intents import received_entry, sent_entry
+from multicast_harness.net.protocols.query_validation import is_suspicious
 from multicast_harness.net.wire import membership
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address, GroupRecord, Message, RecordType
@@ -54,20 +60,20 @@ class MembershipHost:
         self._version = self._newest
         self._uses_records = self._version >= config.dialect.records_version
         self._may_ignore = bool(config.ignores) or (config.linux and config.dialect is Dialect.MLD)
-        self._joined: dict[Address, Joined] = {}
-        self._general = Timer(Due.ANSWER, None)
-        self._timers: FewDeadlines[Timer] = FewDeadlines()
-        self._changes: dict[Address, Change] = {}
-        self._older_queriers: FewDeadlines[int] = FewDeadlines()
+        self._joined: dict[Address, JoinedGroup] = {}
+        self._general = Timer(TimerPurpose.ANSWER, None)
+        self._timers: SmallDeadlines[Timer] = SmallDeadlines()
+        self._changes: dict[Address, PendingChange] = {}
+        self._older_queriers: SmallDeadlines[int] = SmallDeadlines()
         self._cached_state_report: list[Effect] = []
         """The cached current-state report for all groups. Cleared when a membership changes."""
-        self._repeat: Usual | None = None
+        self._repeat: RepeatedQuery | None = None
         """The last query, if repeating it has the same effect and nothing else has been received since."""
         self._repeat_until_s = math.inf
         self._answers_s = math.inf
-        """The time at which the answer to a query accepted by ``hear_again`` is due."""
+        """The time at which the answer to a query accepted by ``receive_repeated_query`` is due."""
         self._timers_stale = False
-        """Whether ``hear_again`` has accepted a query that the timers do not reflect yet."""
+        """Whether ``receive_repeated_query`` has accepted a query that the timers do not reflect yet."""
 
     @property
     def config(self) -> HostConfig:
@@ -83,12 +89,12 @@ class MembershipHost:
         """Return each joined group with its source filter, in the order of joining."""
         return tuple((joined_group.group, joined_group.wanted) for joined_group in self._joined.values())
 
-    def join(self, group: Address, now: float, sources: SourceFilter = EVERY_SOURCE) -> list[Effect]:
+    def join(self, group: Address, now: float, sources: SourceFilter = ANY_SOURCE) -> list[Effect]:
         """Join a group or change its source filter. A report is sent immediately and retransmitted later.
 
         Raises ValueError if ``group`` is not a multicast group of this address family.
         """
-        if not group.is_multicast or not self._config.dialect.speaks(group):
+        if not group.is_multicast or not self._config.dialect.matches_family(group):
             msg = f"{group} is not a valid multicast group for {self._config.dialect.name}"
             raise ValueError(msg)
         if never_reported(group):
@@ -142,9 +148,11 @@ class MembershipHost:
             read = self._config.dialect.parse(frame)
         except Malformed:
             return []
-        return [heard(self._port, read)] if read is not None and self.hear(read, now) else []
+        return (
+            [received_entry(self._port, read)] if read is not None and self.receive_parsed(read, now) else []
+        )
 
-    def hear(self, read: membership.ControlFrame, now: float) -> bool:
+    def receive_parsed(self, read: membership.ControlFrame, now: float) -> bool:
         """Like ``receive``, but for a parsed frame. Return False if the host ignores the frame."""
         self._sync_timers()
         self._repeat = None
@@ -169,11 +177,12 @@ class MembershipHost:
                 assert_never(read.message)
         return True
 
-    def hear_again(self, read: membership.ControlFrame, now: float) -> float | None:
+    def receive_repeated_query(self, read: membership.ControlFrame, now: float) -> float | None:
         """Process an immediate repeat of the last general query and return the time its answer is due.
 
-        This is a fast path for ``hear`` that covers nearly all frames a host receives. Return None if it does
-        not apply. In that case nothing has changed and the caller must pass the frame to ``hear``.
+        This is a fast path for ``receive_parsed`` that covers nearly all frames a host receives. Return None
+        if it does not apply. In that case nothing has changed and the caller must pass the frame to
+        ``receive_parsed``.
         """
         usual = self._repeat
         if (
@@ -189,8 +198,8 @@ class MembershipHost:
         self._answers_s = due_s = now + usual.response_s * self._rng.random() + usual.extra_s
         return due_s
 
-    def answer_again(self, now: float) -> bytes | None:
-        """Return the answer to a query accepted by ``hear_again``, or None if ``tick`` must be called."""
+    def answer_repeated_query(self, now: float) -> bytes | None:
+        """Return the answer to an accepted repeated query, or None if ``tick`` must be called."""
         usual = self._repeat
         if usual is None or not self._answers_s <= now < self._repeat_until_s:
             return None
@@ -242,7 +251,7 @@ class MembershipHost:
         self._cached_state_report = []
         self._repeat = None
         if known is None:
-            known = self._joined[group] = Joined(group, new, Timer(Due.ANSWER, group))
+            known = self._joined[group] = JoinedGroup(group, new, Timer(TimerPurpose.ANSWER, group))
         elif new == NO_SOURCE:
             del self._joined[group]
             self._timers.discard(known.answer)
@@ -254,7 +263,7 @@ class MembershipHost:
             return self._report(known, now)
         return self._send_leave(known) if new == NO_SOURCE else []
 
-    def _send_leave(self, gone: Joined) -> list[Effect]:
+    def _send_leave(self, gone: JoinedGroup) -> list[Effect]:
         """Send a leave if this host was the last to report the group (RFC 2236 section 3)."""
         has_leaves = self._version >= self._config.dialect.leaves_version
         if not (gone.spoke_last and has_leaves and self._config.leaves):
@@ -270,7 +279,7 @@ class MembershipHost:
             return []
         change = self._changes.get(group)
         if change is None:
-            change = self._changes[group] = Change(Timer(Due.REPEAT, group))
+            change = self._changes[group] = PendingChange(Timer(TimerPurpose.REPEAT, group))
         if old.mode is not new.mode:
             change.mode_left = self._robustness
             change.sources_left.clear()
@@ -290,7 +299,7 @@ class MembershipHost:
             self._timers.set(change.timer, now + delay_s)
         return self._send_records(records)
 
-    def _change_of(self, group: Address, change: Change) -> tuple[GroupRecord, ...]:
+    def _change_of(self, group: Address, change: PendingChange) -> tuple[GroupRecord, ...]:
         """Build the state-change records (RFC 9776 section 5.1) and decrement their retransmission counts."""
         known = self._joined.get(group)
         wanted = NO_SOURCE if known is None else known.wanted
@@ -315,7 +324,9 @@ class MembershipHost:
         config = self._config
         if config.linux and config.dialect is Dialect.MLD and config.version == 2 > query.version:
             return True
-        return any(is_strange(frame, doubt, config.address, config.prefix_length) for doubt in config.ignores)
+        return any(
+            is_suspicious(frame, doubt, config.address, config.prefix_length) for doubt in config.ignores
+        )
 
     def _receive_query(self, query: membership.Query, now: float) -> None:
         if query.group is not None and query.group not in self._joined:
@@ -343,8 +354,8 @@ class MembershipHost:
             due_s = now + response_s * self._rng.random() + config.extra_delay_s
             self._schedule_report(joined_group.answer, due_s, now + response_s + config.extra_delay_s)
 
-    def _prepare_repeat(self, read: membership.ControlFrame, query: membership.Query) -> Usual | None:
-        """Precompute the effect of repeating this query. Return None if ``hear_again`` cannot handle it."""
+    def _prepare_repeat(self, read: membership.ControlFrame, query: membership.Query) -> RepeatedQuery | None:
+        """Precompute the effect of repeating this query. Return None if it needs full processing."""
         config = self._config
         older = query.version if query.version < self._newest else None
         if query.group is not None or any(
@@ -366,10 +377,10 @@ class MembershipHost:
             return None
         response_s = self._response_s(query)
         present_s = self._robustness * self._query_interval_s + response_s
-        return Usual(read, timer, response_s, config.extra_delay_s, older, present_s, frames[0])
+        return RepeatedQuery(read, timer, response_s, config.extra_delay_s, older, present_s, frames[0])
 
     def _sync_timers(self) -> None:
-        """Update the timers for the last query accepted by ``hear_again``."""
+        """Update the timers for the last query accepted by ``receive_repeated_query``."""
         usual = self._repeat
         if not self._timers_stale or usual is None:
             return
@@ -409,7 +420,7 @@ class MembershipHost:
         if self._older_queriers.pop_due(now):
             self._update_version()
 
-    def _joined_to(self, group: Address) -> tuple[Joined, ...]:
+    def _joined_to(self, group: Address) -> tuple[JoinedGroup, ...]:
         known = self._joined.get(group)
         return () if known is None else (known,)
 
@@ -469,7 +480,7 @@ class MembershipHost:
 
     def _fire_timer(self, timer: Timer, now: float) -> list[Effect]:
         group = timer.group
-        if timer.due is Due.REPEAT and group is not None:
+        if timer.due is TimerPurpose.REPEAT and group is not None:
             return self._report_change(group, now)
         if group is None:
             return self._report_state()
@@ -488,7 +499,7 @@ class MembershipHost:
             self._cached_state_report = self._send_records(records) if records else []
         return list(self._cached_state_report)
 
-    def _current(self, known: Joined, queried: tuple[Address, ...]) -> GroupRecord | None:
+    def _current(self, known: JoinedGroup, queried: tuple[Address, ...]) -> GroupRecord | None:
         """Return the current-state record for a group or its queried sources, or None if no answer is due."""
         wanted = known.wanted
         includes = wanted.mode is FilterMode.INCLUDE
@@ -509,7 +520,7 @@ class MembershipHost:
 
     # --- sending --------------------------------------------------------------------------------------------
 
-    def _report(self, known: Joined, now: float) -> list[Effect]:
+    def _report(self, known: JoinedGroup, now: float) -> list[Effect]:
         """Send an old-style report and schedule any remaining repeat of a join (RFC 2236 section 3)."""
         known.spoke_last = True
         if known.repeats_left:
@@ -524,7 +535,7 @@ class MembershipHost:
 
     def _send_records(self, records: tuple[GroupRecord, ...]) -> list[Effect]:
         """Send records, split across as many reports as the MTU requires."""
-        room = self._config.mtu - self._config.dialect.before_records
+        room = self._config.mtu - self._config.dialect.report_header_bytes
         parts = report_size.reports(records, room)
         return [effect for part in parts for effect in self._send(membership.RecordReport(records=part))]
 
@@ -541,4 +552,4 @@ class MembershipHost:
             hops=config.hops,
             router_alert=config.router_alert,
         )
-        return [Send(port=self._port, frame=frame), said(message, config.address)]
+        return [Send(port=self._port, frame=frame), sent_entry(message, config.address)]

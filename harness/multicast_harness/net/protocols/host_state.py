@@ -9,7 +9,7 @@ from multicast_harness.net.protocols.effects import Effect, SourceFilter
 from multicast_harness.net.wire.membership import Address, ControlFrame
 
 
-class Due(Enum):
+class TimerPurpose(Enum):
     """The purpose of a timer: answering a query or retransmitting a change.
 
     Versions 1 and 2 use one timer for both.
@@ -27,12 +27,12 @@ class Timer:
     deadline table, because hashing by identity is faster than hashing an address.
     """
 
-    due: Due
+    due: TimerPurpose
     group: Address | None
 
 
 @dataclass(slots=True, eq=False)
-class Joined:
+class JoinedGroup:
     """A joined group and its source filter.
 
     ``queried`` lists the sources that the pending answer covers, or is empty for all sources.
@@ -51,7 +51,7 @@ class Joined:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Usual:
+class RepeatedQuery:
     """A general query whose only effect is to start one timer, and the answer sent when it expires.
 
     The delay is ``extra_s`` plus a random fraction of ``response_s``. ``older`` is the querier's version if
@@ -68,7 +68,7 @@ class Usual:
 
 
 @dataclass(slots=True)
-class Change:
+class PendingChange:
     """The remaining retransmissions of a state change (RFC 9776 section 5.1)."""
 
     timer: Timer

@@ -54,13 +54,13 @@ def intents(message: membership.Message) -> Iterator[tuple[Intent, Address]]:
             yield intent, group
 
 
-def heard(port: str, frame: membership.ControlFrame) -> MessageSeen:
+def received_entry(port: str, frame: membership.ControlFrame) -> MessageSeen:
     """Return the log entry for a received message."""
     label, group = _label_and_group(frame.message, frame.source)
     return MessageSeen(what=label, port=port, source=frame.source, group=group)
 
 
-def said(message: membership.Message, source: Address) -> MessageSeen:
+def sent_entry(message: membership.Message, source: Address) -> MessageSeen:
     """Return the log entry for a sent message."""
     label, group = _label_and_group(message, source)
     return MessageSeen(what=label, port="", source=source, group=group, sent=True)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from multicast_harness.net.protocols.host import NO_SOURCE
 from multicast_harness.net.wire.membership import Address
 
 
-class Wants:
+class InterfaceFilters:
     """Source filters by group and socket. Sockets are identified by number."""
 
     def __init__(self) -> None:
@@ -32,7 +32,7 @@ class Wants:
 def _merge_filters(filters: Iterable[SourceFilter]) -> SourceFilter:
     found = tuple(filters)
     if any(source_filter.mode is FilterMode.EXCLUDE for source_filter in found):
-        return EVERY_SOURCE
+        return ANY_SOURCE
     sources = {source for source_filter in found for source in source_filter.sources}
     if not sources:
         return NO_SOURCE

@@ -34,7 +34,7 @@ class _Round:
     answered: bool = False
 
 
-class FollowUps:
+class LastMemberQueries:
     """The query rounds in progress. ``s_flag`` is true if the protocol version has an S flag."""
 
     def __init__(self, *, count: int, interval_s: float, s_flag: bool) -> None:
@@ -47,7 +47,7 @@ class FollowUps:
         self._sources_due: Deadlines[Key] = Deadlines()
 
     @property
-    def under_way(self) -> bool:
+    def in_progress(self) -> bool:
         """Whether any round is in progress."""
         return bool(self._groups) or bool(self._sources)
 

@@ -16,11 +16,11 @@ import math
 from collections.abc import Iterable
 
 from multicast_harness.net.protocols.causes import Cause, CauseKind, caused_by
-from multicast_harness.net.protocols.deadlines import moment
+from multicast_harness.net.protocols.deadlines import deadline_after
 from multicast_harness.net.protocols.dialect import can_have_members, source_specific
 from multicast_harness.net.protocols.effects import Effect, TableChange
 from multicast_harness.net.protocols.intents import Intent, intent_of
-from multicast_harness.net.protocols.membership import Entry, KnownEntry, MembershipTable, Queries
+from multicast_harness.net.protocols.membership import CachedEntry, Entry, MembershipTable, Queries
 from multicast_harness.net.protocols.querier import Querier
 from multicast_harness.net.protocols.queued_membership import GroupQueue, QueuedMembershipTable
 from multicast_harness.net.protocols.snooping_config import GroupLimit, SnoopingConfig
@@ -60,7 +60,7 @@ class MemberLearning:
             return self.table.forget_sources(cause)
         return []
 
-    def crowded(self, ports: Iterable[str]) -> frozenset[str]:
+    def ports_over_limit(self, ports: Iterable[str]) -> frozenset[str]:
         """Return the ports that exceed the per-port group limit and therefore receive all groups."""
         most = self._config.most_groups_per_port
         if not most or self._config.above_most_groups is not GroupLimit.ALL_TO_PORT:
@@ -98,12 +98,12 @@ class MemberLearning:
             noted or config.no_members_on_router_ports or self._ignores_any_source(group)
         )
 
-    def refresh(self, known: KnownEntry, now: float) -> bool:
+    def refresh(self, known: CachedEntry, now: float) -> bool:
         """Refresh an any-source entry for a report that only joins. Return False if nothing was done."""
         interval_s = self._config.membership_interval_s
         if not self.table.refresh(known, now + interval_s if interval_s else math.inf):
             return False
-        if self.querier is not None and self.querier.follows_up:
+        if self.querier is not None and self.querier.has_pending_queries:
             self.querier.confirm(*known.entry)
         return True
 
@@ -122,7 +122,7 @@ class MemberLearning:
         for record in message.records:
             if self.overflowed:
                 break
-            if not self._is_learnable(record.group) or self._config.refuses(_as_report(record), port):
+            if not self._is_learnable(record.group) or self._config.rejects(_as_report(record), port):
                 continue
             if record.type in _MODE_EXCLUDE and self._ignores_any_source(record.group):
                 continue
@@ -133,14 +133,14 @@ class MemberLearning:
                 effects += self._record_without_sources(entry, record, source, now)
         return effects
 
-    def heed_query(self, query: membership.Query, now: float) -> None:
+    def receive_group_query(self, query: membership.Query, now: float) -> None:
         """Process a group-specific query from another querier, which every member port must answer.
 
         The group timer, or the timers of the listed sources, are lowered to the last member query time (RFC
         2236 section 3, RFC 9776 section 6.6.1). This is skipped if the S flag is set, or if this switch is
         the querier and sends the follow-up queries itself.
         """
-        acting = self.querier is not None and self.querier.acting
+        acting = self.querier is not None and self.querier.is_active
         count = self._config.last_member_count
         if query.group is None or query.suppress or acting or not count or not self._config.group_queries:
             return
@@ -200,7 +200,7 @@ class MemberLearning:
         if enters and not self._admits(entry):
             return []
         self._confirm(entry, kind, sources)
-        until_s = moment(now, self._config.membership_interval_s)
+        until_s = deadline_after(now, self._config.membership_interval_s)
         changes, queries = self.table.record(entry, kind, sources, until_s, _report_cause(source))
         effects: list[Effect] = [*self._forget_older_hosts(changes)]
         return effects + self._follow_up(entry, queries, source, now)
@@ -212,8 +212,8 @@ class MemberLearning:
             return []
         if self.querier is not None:
             self.querier.confirm(*entry)
-        until_s = moment(now, self._config.membership_interval_s)
-        if self.table.refresh(KnownEntry(entry), until_s) or not self._admits(entry):
+        until_s = deadline_after(now, self._config.membership_interval_s)
+        if self.table.refresh(CachedEntry(entry), until_s) or not self._admits(entry):
             return []
         changes, queries = self.table.record(entry, kind, (), until_s, _report_cause(source))
         return [*changes, *self._follow_up(entry, queries, source, now)]
@@ -221,7 +221,7 @@ class MemberLearning:
     def _to_include_nothing(self, entry: Entry, source: Address, now: float) -> list[Effect]:
         if self._cannot_leave(entry, now):
             return []
-        until_s = moment(now, self._config.membership_interval_s)
+        until_s = deadline_after(now, self._config.membership_interval_s)
         queries = self.table.record(entry, RecordType.TO_IN, (), until_s, _report_cause(source))[1]
         return self._follow_up(entry, queries, source, now)
 
@@ -238,7 +238,7 @@ class MemberLearning:
         """Remove the entry if fast leave is enabled. Otherwise send queries if the switch has a querier."""
         if not queries.sources and not queries.group:
             return []
-        if self._config.leaves_fast(entry[1]):
+        if self._config.has_fast_leave(entry[1]):
             cause = caused_by(CauseKind.FAST_LEAVE, source)
             changes = self.table.end(entry, queries, cause)
             return [*self._forget_older_hosts(changes)]
@@ -292,7 +292,7 @@ class MemberLearning:
         """Record an older-version host as present for the membership interval (RFC 9776 section 8.13)."""
         if self._config.ignore_older_hosts:
             return
-        until_s = moment(now, self._config.membership_interval_s)
+        until_s = deadline_after(now, self._config.membership_interval_s)
         if version < self._config.dialect.leaves_version:
             self._no_leaves_until_s[entry] = until_s
         if self._config.source_filtering:

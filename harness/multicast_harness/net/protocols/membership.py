@@ -19,7 +19,7 @@ from typing import assert_never
 
 from multicast_harness.net.protocols.causes import Cause, CauseKind
 from multicast_harness.net.protocols.deadlines import Deadlines, Timer, earliest
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter, Table, TableChange
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Table, TableChange
 from multicast_harness.net.wire.membership import Address, RecordType
 
 _AGED = Cause(kind=CauseKind.MEMBER_AGED)
@@ -31,7 +31,7 @@ Entry = tuple[Address, str]
 """A group and a port that receives it."""
 
 
-class KnownEntry:
+class CachedEntry:
     """An entry with its cached group timer.
 
     The timer lookup would otherwise dominate the cost of a refresh.
@@ -109,7 +109,7 @@ class MembershipTable:
 
     # --- reports --------------------------------------------------------------------------------------------
 
-    def refresh(self, known: KnownEntry, until_s: float) -> bool:
+    def refresh(self, known: CachedEntry, until_s: float) -> bool:
         """Apply an IS_EX ({}) record to an entry that is already in that state.
 
         This fast path covers nearly all reports that a switch receives. Return False for any other entry.
@@ -121,7 +121,7 @@ class MembershipTable:
             return False
         timer.due = until_s
         if until_s < timer.queued:
-            self._group_timers.sooner(timer)
+            self._group_timers.requeue(timer)
         if self._queried:
             self._queried.discard(known.entry)
         return True
@@ -320,11 +320,11 @@ class MembershipTable:
     def _filter(self, entry: Entry) -> SourceFilter | None:
         """Return the forwarding filter for an entry in either mode (RFC 9776 section 6.3)."""
         if entry in self._static:
-            return EVERY_SOURCE
+            return ANY_SOURCE
         held = self._sources.get(entry)
         if entry in self._group_timers:
             if held is None or not held.refused:
-                return EVERY_SOURCE
+                return ANY_SOURCE
             return SourceFilter(mode=FilterMode.EXCLUDE, sources=tuple(sorted(held.refused, key=int)))
         if held is None:
             return None

@@ -45,7 +45,7 @@ class RefusedGroups:
         return port == self.port and int(self.first) <= int(group) <= int(self.last)
 
 
-def refuses(refused: Iterable[RefusedGroups], message: membership.Message, port: str) -> bool:
+def rejects(refused: Iterable[RefusedGroups], message: membership.Message, port: str) -> bool:
     """Return whether the filters reject every group in a message. Queries are never rejected."""
     match message:
         case membership.Query():

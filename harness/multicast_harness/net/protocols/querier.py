@@ -21,10 +21,10 @@ from multicast_harness.net.protocols.deadlines import earliest
 from multicast_harness.net.protocols.dialect import can_have_members
 from multicast_harness.net.protocols.effects import Effect, Send
 from multicast_harness.net.protocols.election import Election
-from multicast_harness.net.protocols.intents import heard, said
-from multicast_harness.net.protocols.last_member_queries import FollowUps, SpecificQuery
+from multicast_harness.net.protocols.intents import received_entry, sent_entry
+from multicast_harness.net.protocols.last_member_queries import LastMemberQueries, SpecificQuery
 from multicast_harness.net.protocols.querier_config import QuerierConfig
-from multicast_harness.net.protocols.query_validation import is_strange
+from multicast_harness.net.protocols.query_validation import is_suspicious
 from multicast_harness.net.wire import membership
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address, RecordType
@@ -59,10 +59,10 @@ class Querier:
         self._general_queries = 0
         self._cached_general: tuple[tuple[str, ...], list[Effect]] | None = None
         """The ports and effects of the last general query, cached for the next one."""
-        self._follow_ups = FollowUps(
+        self._follow_ups = LastMemberQueries(
             count=config.last_member_count,
             interval_s=config.last_member_interval_s,
-            s_flag=config.names_sources,
+            s_flag=config.supports_sources,
         )
 
     @property
@@ -71,14 +71,14 @@ class Querier:
         return self._config
 
     @property
-    def acting(self) -> bool:
+    def is_active(self) -> bool:
         """Whether this querier is running and has won the election."""
         return self._running and self._election.won
 
     @property
     def is_silent(self) -> bool:
         """Whether this querier sends no queries because it is stopped or another querier has been elected."""
-        return not self._running or (self._election.believed is not None and not self._election.won)
+        return not self._running or (self._election.elected is not None and not self._election.won)
 
     @property
     def general_queries(self) -> int:
@@ -86,14 +86,14 @@ class Querier:
         return self._general_queries
 
     @property
-    def follows_up(self) -> bool:
+    def has_pending_queries(self) -> bool:
         """Whether a round of specific queries is in progress, which a report could answer."""
-        return self._follow_ups.under_way
+        return self._follow_ups.in_progress
 
     @property
     def querier_address(self) -> Address | None:
         """The address of the elected querier, which may be this one."""
-        believed = self._election.believed
+        believed = self._election.elected
         return None if believed is None else believed.address
 
     def start(self, now: float, cause: Cause = _STARTED) -> list[Effect]:
@@ -122,12 +122,12 @@ class Querier:
             return self._election.forget_all(cause) + self._apply_election(now)
         return self._election.withdraw(cause, self._next_general_s) + self._apply_election(now)
 
-    def go_on_for(self, other: Querier) -> list[Effect]:
+    def take_over_from(self, other: Querier) -> list[Effect]:
         """Take over from a querier whose settings apply until its next query, as on a Linux bridge."""
         self._running = other._running
         self._candidacy_at_s, self._candidacy_cause = other._candidacy_at_s, other._candidacy_cause
         self._next_general_s, self._startup_left = other._next_general_s, other._startup_left
-        return [] if self.acting else self._election.stand(self._config.address, _CONFIGURED)
+        return [] if self.is_active else self._election.enter(self._config.address, _CONFIGURED)
 
     def receive(self, port: str, frame: bytes, now: float) -> list[Effect]:
         """Process a frame received by a standalone router. Malformed frames are dropped.
@@ -145,18 +145,18 @@ class Querier:
             return []
         if isinstance(read.message, membership.Query):
             valid = self._config.dialect.can_query_from(read.source) or read.source.is_unspecified
-            heeded = self.receive_query(read.source, now, port) if valid and self.heeds(read) else []
-            return [heard(port, read), *heeded] if valid else []
-        return [heard(port, read), *self._follow_up(read.message, port, now)]
+            heeded = self.receive_query(read.source, now, port) if valid and self.accepts_query(read) else []
+            return [received_entry(port, read), *heeded] if valid else []
+        return [received_entry(port, read), *self._follow_up(read.message, port, now)]
 
-    def heeds(self, query: membership.ControlFrame) -> bool:
+    def accepts_query(self, query: membership.ControlFrame) -> bool:
         """Return whether another querier's query counts in the election and is not treated as forged."""
         config = self._config
         return not any(
-            is_strange(query, doubt, config.address, config.prefix_length) for doubt in config.ignores
+            is_suspicious(query, doubt, config.address, config.prefix_length) for doubt in config.ignores
         )
 
-    def answered(self, read: membership.ControlFrame, port: str) -> bool:
+    def receive_confirmation(self, read: membership.ControlFrame, port: str) -> bool:
         """Process a report that only confirms a membership, as nearly all frames that a router receives do.
 
         Return False if nothing was done, in which case the caller must pass the frame to ``receive``.
@@ -168,13 +168,13 @@ class Querier:
                 group = record.group
             case _:
                 return False
-        if self._running and self._follow_ups.under_way:
+        if self._running and self._follow_ups.in_progress:
             self.confirm(group, port)
         return True
 
     def receive_query(self, source: Address, now: float, port: str = "") -> list[Effect]:
         """Process another querier's query. A lower address silences this querier (RFC 9776 section 6.6.2)."""
-        return self._election.hear(source, port, now) + self._apply_election(now)
+        return self._election.receive_query(source, port, now) + self._apply_election(now)
 
     def query_group(self, group: Address, port: str, now: float) -> list[Effect]:
         """Query a port for remaining members of a group (RFC 2236 section 3).
@@ -193,7 +193,7 @@ class Querier:
 
         Do nothing if the version does not support sources.
         """
-        if not self._may_query(group) or not self._config.names_sources:
+        if not self._may_query(group) or not self._config.supports_sources:
             return []
         return self._send_specific(self._follow_ups.query_sources((group, port), sources, now))
 
@@ -212,11 +212,11 @@ class Querier:
 
     def query_port(self, port: str) -> list[Effect]:
         """Send an unscheduled general query on one port, for example after its link has come up."""
-        return self._send(self._general(), (port,)) if self.acting else []
+        return self._send(self._general(), (port,)) if self.is_active else []
 
-    def query_at_once(self, now: float) -> list[Effect]:
+    def query_now(self, now: float) -> list[Effect]:
         """Send an unscheduled general query on all ports, as after a Catalyst global leave (0.0.0.0)."""
-        return self._send_general(now) if self.acting else []
+        return self._send_general(now) if self.is_active else []
 
     def tick(self, now: float) -> list[Effect]:
         """Process expired timers."""
@@ -240,18 +240,18 @@ class Querier:
 
     def _enter_election(self, now: float, cause: Cause) -> list[Effect]:
         self._startup_left = self._config.startup_query_count
-        return self._election.stand(self._config.address, cause) + self._apply_election(now)
+        return self._election.enter(self._config.address, cause) + self._apply_election(now)
 
     def _apply_election(self, now: float) -> list[Effect]:
         """Start or stop sending queries according to the election result (RFC 2236 section 7).
 
         A Linux bridge that takes over begins with startup queries.
         """
-        if self.acting and self._next_general_s is None:
+        if self.is_active and self._next_general_s is None:
             if self._election.first_come:
                 self._startup_left = self._config.startup_query_count
             return self._send_general(now)
-        if not self.acting:
+        if not self.is_active:
             self._next_general_s = None
             self._follow_ups.clear()
             if self._running:
@@ -269,7 +269,7 @@ class Querier:
                 self.confirm(group, port)
                 return []
             case membership.Leave(group=group) if group.is_unspecified:
-                return self.query_at_once(now)
+                return self.query_now(now)
             case membership.Leave(group=group):
                 return self.query_group(group, port, now)
             case membership.RecordReport(records=records):
@@ -285,28 +285,28 @@ class Querier:
             case RecordType.TO_IN:
                 self.confirm_sources(group, port, sources)
                 return self.query_group(group, port, now)
-            case RecordType.BLOCK if self._config.names_sources:
+            case RecordType.BLOCK if self._config.supports_sources:
                 return self.query_sources(group, port, sources, now)
             case RecordType.BLOCK:
                 return self.query_group(group, port, now)
         return []
 
     def _may_query(self, group: Address) -> bool:
-        return self.acting and can_have_members(group)
+        return self.is_active and can_have_members(group)
 
     def _send_general(self, now: float) -> list[Effect]:
         self._startup_left = max(self._startup_left - 1, 0)
         self._general_queries += 1
         startup_s, usual_s = self._config.startup_query_interval_s, self._config.query_interval_s
         self._next_general_s = now + (startup_s if self._startup_left else usual_s)
-        renamed = self._election.stand(self._config.address, _CONFIGURED)
+        renamed = self._election.enter(self._config.address, _CONFIGURED)
         if self._cached_general is None or self._cached_general[0] != self._ports:
             self._cached_general = (self._ports, self._send(self._general(), self._ports))
         return renamed + self._cached_general[1]
 
     def _send_specific(self, queries: Iterable[SpecificQuery]) -> list[Effect]:
         """Send specific queries, splitting any whose sources do not fit in one frame."""
-        most = self._config.dialect.sources_of_a_query
+        most = self._config.dialect.max_query_sources
         effects: list[Effect] = []
         for query in queries:
             for first in range(0, len(query.sources) or 1, most):
@@ -329,7 +329,7 @@ class Querier:
 
     def _query(self, query: membership.Query) -> membership.Query:
         """Convert a query to the configured version. Only the latest version carries the querier's timers."""
-        if not self._config.names_sources:
+        if not self._config.supports_sources:
             return replace(query, version=self._config.version)
         return replace(
             query,
@@ -343,4 +343,4 @@ class Querier:
         frame = config.dialect.frame(
             query, source_mac=config.mac, source=config.address, router_alert=config.router_alert
         )
-        return [said(query, config.address), *(Send(port=port, frame=frame) for port in ports)]
+        return [sent_entry(query, config.address), *(Send(port=port, frame=frame) for port in ports)]

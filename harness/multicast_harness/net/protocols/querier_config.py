@@ -67,7 +67,7 @@ class QuerierConfig:
         if not 1 <= self.version <= self.dialect.records_version:
             msg = f"{self.dialect.name} has no version {self.version}"
             raise ValueError(msg)
-        if not self.dialect.speaks(self.address):
+        if not self.dialect.matches_family(self.address):
             msg = f"{self.address} is not a valid source address for {self.dialect.name}"
             raise ValueError(msg)
         if IgnoredQuery.OFF_SUBNET in self.ignores and self.address == Dialect.IGMP.unspecified:
@@ -107,7 +107,7 @@ class QuerierConfig:
         return (self.last_member_count - 1) * self.last_member_interval_s + answer_s
 
     @property
-    def names_sources(self) -> bool:
+    def supports_sources(self) -> bool:
         """Whether queries in this version can list sources and have an S flag."""
         return self.version == self.dialect.records_version
 

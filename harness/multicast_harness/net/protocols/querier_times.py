@@ -14,7 +14,7 @@ from dataclasses import replace
 from multicast_harness.net.protocols.querier_config import QuerierConfig
 
 
-def following(querier: QuerierConfig) -> Mapping[str, float | int]:
+def derived_values(querier: QuerierConfig) -> Mapping[str, float | int]:
     """Return the values that the RFCs derive from a querier's other settings, keyed by field name."""
     plain = replace(querier, startup_interval_s=None, startup_count=None, other_querier_interval_s=None)
     return {
@@ -25,13 +25,13 @@ def following(querier: QuerierConfig) -> Mapping[str, float | int]:
     }
 
 
-def adapted(before: QuerierConfig, after: QuerierConfig, fixed: Collection[str]) -> QuerierConfig:
+def update_derived(before: QuerierConfig, after: QuerierConfig, fixed: Collection[str]) -> QuerierConfig:
     """Return ``after`` with its derived values updated for the settings that changed since ``before``.
 
     Fields in ``fixed`` are left unchanged. So are counts of 0, which disable the queries, and None values,
     which are derived anyway.
     """
-    then, now = following(before), following(after)
+    then, now = derived_values(before), derived_values(after)
     moved = {
         name: value
         for name, value in now.items()

@@ -9,7 +9,7 @@ from multicast_harness.net.protocols.host_config import IgnoredQuery
 from multicast_harness.net.wire.membership import Address, ControlFrame
 
 
-def is_strange(frame: ControlFrame, doubt: IgnoredQuery, own: Address, prefix_length: int) -> bool:
+def is_suspicious(frame: ControlFrame, doubt: IgnoredQuery, own: Address, prefix_length: int) -> bool:
     """Return whether a query is of kind ``doubt`` for a device with this address and prefix length."""
     match doubt:
         case IgnoredQuery.FROM_ZERO:
@@ -19,11 +19,11 @@ def is_strange(frame: ControlFrame, doubt: IgnoredQuery, own: Address, prefix_le
         case IgnoredQuery.HOPS:
             return frame.hops != 1
         case IgnoredQuery.OFF_SUBNET:
-            return not frame.source.is_unspecified and is_elsewhere(frame.source, own, prefix_length)
+            return not frame.source.is_unspecified and is_off_subnet(frame.source, own, prefix_length)
         case _:
             assert_never(doubt)
 
 
-def is_elsewhere(source: Address, own: Address, prefix_length: int) -> bool:
+def is_off_subnet(source: Address, own: Address, prefix_length: int) -> bool:
     """Return whether ``source`` is outside the device's subnet."""
     return source not in ip_interface((own, prefix_length)).network

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 
 from multicast_harness.net.protocols.causes import Cause, CauseKind
 from multicast_harness.net.protocols.effects import Table, TableChange
-from multicast_harness.net.protocols.membership import Entry, KnownEntry, MembershipTable, Queries
+from multicast_harness.net.protocols.membership import CachedEntry, Entry, MembershipTable, Queries
 from multicast_harness.net.wire.membership import Address, RecordType
 
 _AGED = Cause(kind=CauseKind.MEMBER_AGED_IN_TURN)
@@ -55,7 +55,7 @@ class QueuedMembershipTable(MembershipTable):
         self._empty_groups: dict[Address, None] = {}
         self._now_s = 0.0
 
-    def refresh(self, known: KnownEntry, until_s: float) -> bool:
+    def refresh(self, known: CachedEntry, until_s: float) -> bool:
         """Refresh the entry and move its group to the end of the queue."""
         if not super().refresh(known, until_s):
             return False

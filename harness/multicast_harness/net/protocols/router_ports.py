@@ -15,7 +15,7 @@ from multicast_harness.net.protocols.deadlines import Deadlines
 from multicast_harness.net.protocols.effects import Table, TableChange
 from multicast_harness.net.wire.membership import Address
 
-MOST_NEIGHBOURS = 64
+MAX_NEIGHBOURS = 64
 """Maximum number of PIM neighbours tracked, so that forged hellos cannot exhaust memory."""
 
 _QUERIERS_AGED = Cause(kind=CauseKind.ROUTER_PORT_AGED)
@@ -45,7 +45,7 @@ class RouterPortTable:
         self._static = frozenset(static)
         return self._update_ports(cause)
 
-    def crowd(self, ports: frozenset[str]) -> list[TableChange]:
+    def set_over_limit(self, ports: frozenset[str]) -> list[TableChange]:
         """Set the ports that are treated as router ports because they exceed the group limit."""
         if ports == self._crowded:
             return []
@@ -61,7 +61,7 @@ class RouterPortTable:
     ) -> list[TableChange]:
         """Record a PIM hello received on this port."""
         known = (port, neighbour) in self._learnt
-        if not known and len(self._learnt) - len(self._querier_ports()) >= MOST_NEIGHBOURS:
+        if not known and len(self._learnt) - len(self._querier_ports()) >= MAX_NEIGHBOURS:
             return []
         return self._add((port, neighbour), until_s, cause)
 

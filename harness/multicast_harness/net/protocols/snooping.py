@@ -14,15 +14,15 @@ from collections.abc import Iterable, Sequence
 from typing import assert_never
 
 from multicast_harness.net.protocols.causes import Cause, CauseKind, caused_by
-from multicast_harness.net.protocols.deadlines import earliest, moment
+from multicast_harness.net.protocols.deadlines import deadline_after, earliest
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.dialect import read as read_any
 from multicast_harness.net.protocols.effects import Effect, Send, SourceFilter
 from multicast_harness.net.protocols.election import Election
 from multicast_harness.net.protocols.forwarding import Forwarding
-from multicast_harness.net.protocols.frame_classification import FrameMeaning, FrameMeanings, Renewal
-from multicast_harness.net.protocols.header_checks import passes
-from multicast_harness.net.protocols.intents import heard, said
+from multicast_harness.net.protocols.frame_classification import FrameClassification, FrameClassifier, Renewal
+from multicast_harness.net.protocols.header_checks import passes_header_checks
+from multicast_harness.net.protocols.intents import received_entry, sent_entry
 from multicast_harness.net.protocols.learning import MemberLearning
 from multicast_harness.net.protocols.membership import Entry
 from multicast_harness.net.protocols.querier import Querier
@@ -72,7 +72,7 @@ class SnoopingSwitch:
         self._suppression = ReportSuppression()
         self._damaged = 0
         self._rejected = 0
-        self._classifier = FrameMeanings(self._learning)
+        self._classifier = FrameClassifier(self._learning)
         self._relayed: tuple[object, tuple[Send, ...]] = (None, ())
         """The arguments and effects of the last relay, cached because the same query arrives repeatedly."""
 
@@ -82,7 +82,7 @@ class SnoopingSwitch:
         return self._config
 
     @property
-    def damaged(self) -> int:
+    def malformed(self) -> int:
         """The number of malformed frames dropped, counted as RFC 4541 section 2.1.1 (5) recommends."""
         return self._damaged
 
@@ -92,7 +92,7 @@ class SnoopingSwitch:
         return self._rejected
 
     @property
-    def refused(self) -> int:
+    def over_limit(self) -> int:
         """The number of reports rejected because a group limit was reached."""
         return self._learning.refused
 
@@ -117,7 +117,7 @@ class SnoopingSwitch:
 
     def querier_address(self) -> Address | None:
         """Return the address of the elected querier, which is the switch's own address if it has won."""
-        believed = self._election.believed
+        believed = self._election.elected
         return None if believed is None else believed.address
 
     def start(self, now: float) -> list[Effect]:
@@ -227,9 +227,9 @@ class SnoopingSwitch:
         None if it does not apply. In that case nothing has changed and the caller must pass the frame to
         ``receive``.
         """
-        return self.refresh_again(self.meaning(port, frame), now)
+        return self.refresh_classified(self.classify(port, frame), now)
 
-    def refresh_again(self, meaning: FrameMeaning, now: float) -> Sequence[str] | None:
+    def refresh_classified(self, meaning: FrameClassification, now: float) -> Sequence[str] | None:
         """Like ``refresh``, but for a report that has already been classified."""
         entry = meaning.entry
         if (
@@ -246,8 +246,8 @@ class SnoopingSwitch:
             meaning.onward = tuple(name for name in ports if name != meaning.port)
         return meaning.onward
 
-    def renewal(self, meaning: FrameMeaning) -> Renewal | None:
-        """Return the timer that the next equivalent report restarts, after ``refresh_again`` accepted one.
+    def renewal(self, meaning: FrameClassification) -> Renewal | None:
+        """Return the timer that the next equivalent report restarts, after a successful refresh.
 
         The result is valid until the switch is reconfigured or notified of an event, a table changes, or a
         frame arrives that is neither such a report nor a general query. Return None if the report does more
@@ -260,9 +260,9 @@ class SnoopingSwitch:
             meaning.renewal = (timer, self._config.membership_interval_s or math.inf)
         return meaning.renewal
 
-    def meaning(self, port: str, frame: bytes) -> FrameMeaning:
+    def classify(self, port: str, frame: bytes) -> FrameClassification:
         """Classify a frame received on a port."""
-        return self._classifier.of(port, frame, self._config)
+        return self._classifier.classify(port, frame, self._config)
 
     def tick(self, now: float) -> list[Effect]:
         """Process expired timers."""
@@ -285,20 +285,20 @@ class SnoopingSwitch:
         )
 
     def _snoop(self, port: str, frame: bytes, read: membership.ControlFrame, now: float) -> list[Effect]:
-        if not self._config.reads(router_alert=read.router_alert):
+        if not self._config.recognises(router_alert=read.router_alert):
             return self._relay(frame, self._data_ports(read.destination), port)
         if not self._config.understands(read.message):
-            return [heard(port, read), *self._relay(frame, self._flooded, port)]
-        if not passes(self._config, read):
+            return [received_entry(port, read), *self._relay(frame, self._flooded, port)]
+        if not passes_header_checks(self._config, read):
             self._rejected += 1
             return []
-        if self._config.refuses(read.message, port):
-            return [heard(port, read)]
+        if self._config.rejects(read.message, port):
+            return [received_entry(port, read)]
         return self._learn(port, frame, read, now)
 
     def _learn(self, port: str, frame: bytes, read: membership.ControlFrame, now: float) -> list[Effect]:
         """Learn from an accepted message and relay it."""
-        effects: list[Effect] = [heard(port, read)]
+        effects: list[Effect] = [received_entry(port, read)]
         message = read.message
         match message:
             case membership.Query():
@@ -319,7 +319,7 @@ class SnoopingSwitch:
                 to = self._config.relay_records_to
             case _:
                 assert_never(message)
-        effects += self._routers.crowd(self._learning.crowded(self._ports))
+        effects += self._routers.set_over_limit(self._learning.ports_over_limit(self._ports))
         if self._learning.overflowed:
             return effects + self._overflow() + self._relay(frame, self._flooded, port)
         return effects + self._relay(frame, self._relay_ports(to), port) if relays else effects
@@ -329,23 +329,23 @@ class SnoopingSwitch:
     ) -> list[Effect]:
         """Learn router ports from queries, except from 0.0.0.0 or :: (RFC 4541 sections 2.1.1 (2) and 3)."""
         effects: list[Effect] = []
-        source, heeded = read.source, self._querier is None or self._querier.heeds(read)
+        source, heeded = read.source, self._querier is None or self._querier.accepts_query(read)
         of_querier = query.group is None and heeded and self._election.accepts(source, now)
         if of_querier or not self._config.elected_querier_only:
             if self._config.learn_router_from_zero or not source.is_unspecified:
-                until_s = moment(now, self._config.router_port_interval_s)
+                until_s = deadline_after(now, self._config.router_port_interval_s)
                 cause = caused_by(CauseKind.QUERY, source)
                 effects += self._routers.learn(port, until_s, cause)
             if self._querier is None:
-                effects += self._election.hear(source, port, now)
+                effects += self._election.receive_query(source, port, now)
             elif heeded:
                 effects += self._querier.receive_query(source, now, port)
-        self._learning.heed_query(query, now)
+        self._learning.receive_group_query(query, now)
         old_form = query.version == 1 and self._config.dialect is Dialect.IGMP
         response_s = self._config.v1_response_s if old_form else query.max_response_s
         self._expect_answers(query.group, now + response_s)
         if query.group is None:
-            self._forwarding.queries_passed()
+            self._forwarding.count_queries()
         return effects + self._update_mode(now, response_s)
 
     def _receive_other(self, port: str, frame: bytes, now: float) -> list[Effect]:
@@ -356,7 +356,7 @@ class SnoopingSwitch:
         source = found[1].source
         if source.is_unspecified and not self._config.learn_router_from_zero:
             return []
-        until_s = moment(now, self._config.router_port_interval_s)
+        until_s = deadline_after(now, self._config.router_port_interval_s)
         cause = caused_by(CauseKind.QUERY, source)
         return [*self._routers.learn(port, until_s, cause), *self._update_mode(now)]
 
@@ -373,12 +373,12 @@ class SnoopingSwitch:
         except Malformed:
             self._damaged += 1
             return []
-        if hello is None or not self._config.dialect.speaks(hello.source):
+        if hello is None or not self._config.dialect.matches_family(hello.source):
             return []
         cause = caused_by(CauseKind.PIM_HELLO, hello.source)
         effects: list[Effect] = []
         if self._config.ignores_hold_time:
-            until_s = moment(now, self._config.router_port_interval_s)
+            until_s = deadline_after(now, self._config.router_port_interval_s)
             effects += self._routers.learn(port, until_s, cause)
         elif hello.hold_time_s:
             until_s = now + hello.hold_time_s
@@ -398,7 +398,9 @@ class SnoopingSwitch:
         answering (Dell N-Series).
         """
         to = self._config.relay_reports_to
-        if not self._config.report_suppression or (to is RelayTo.ALL and not self._suppression.awaits(now)):
+        if not self._config.report_suppression or (
+            to is RelayTo.ALL and not self._suppression.expects_answers(now)
+        ):
             return True, to
         if not self._learning.table.ports_of(message.group):
             self._suppression.forget(message.group)
@@ -416,7 +418,7 @@ class SnoopingSwitch:
             for record in message.records:
                 if not self._learning.table.ports_of(record.group):
                     self._suppression.forget(record.group)
-                self._suppression.records_heard(record.group)
+                self._suppression.note_records(record.group)
         return True
 
     def _expect_answers(self, group: Address | None, until_s: float) -> None:
@@ -454,7 +456,7 @@ class SnoopingSwitch:
         """Send a query immediately in response to a Catalyst global leave (group 0.0.0.0)."""
         if self._querier is None or not message.group.is_unspecified:
             return []
-        return self._querier.query_at_once(now) + self._update_mode(now)
+        return self._querier.query_now(now) + self._update_mode(now)
 
     def _query_without_address(self) -> list[Effect]:
         dialect = self._config.dialect
@@ -477,7 +479,7 @@ class SnoopingSwitch:
             return []
         mac = self._config.mac if self._config.querier is None else self._config.querier.mac
         frame = self._config.dialect.frame(message, source_mac=mac, source=source)
-        return [said(message, source), *(Send(port=port, frame=frame) for port in ports)]
+        return [sent_entry(message, source), *(Send(port=port, frame=frame) for port in ports)]
 
     # --- overall state --------------------------------------------------------------------------------------
 
@@ -486,15 +488,15 @@ class SnoopingSwitch:
 
         ``again`` means that hosts have already answered the remembered querier.
         """
-        self._forwarding.forget()
+        self._forwarding.reset()
         effects = self._update_mode(now)
         if not self._on:
             return effects
         effects += self._learning.configure_static(_CONFIGURED)
         effects += self._routers.configure(self._config.static_router_ports, _CONFIGURED)
-        effects += self._election.wake(cause) + self._set_querier(now, cause)
+        effects += self._election.resume(cause) + self._set_querier(now, cause)
         if again:
-            self._forwarding.hosts_have_answered()
+            self._forwarding.skip_grace_period()
         return effects + self._update_mode(now)
 
     def _flush(self, cause: Cause, *, remember: bool = False) -> list[Effect]:
@@ -505,19 +507,19 @@ class SnoopingSwitch:
         self._use_querier(None)
         self._suppression.clear()
         effects: list[Effect] = [*self._learning.clear(cause), *self._routers.clear(cause)]
-        return effects + (self._election.rest(cause) if remember else self._election.forget_all(cause))
+        return effects + (self._election.suspend(cause) if remember else self._election.forget_all(cause))
 
     def _overflow(self) -> list[Effect]:
         """Stop snooping until a restart or a new configuration, as the Linux bridge does."""
         self._on = False
         return [
             *self._flush(_OVERFLOWED, remember=self._config.remembers_querier),
-            *self._forwarding.off(self._config, _OVERFLOWED),
+            *self._forwarding.disable_pruning(self._config, _OVERFLOWED),
         ]
 
     def _set_querier(self, now: float, cause: Cause) -> list[Effect]:
         """Update the switch's own querier and the election rules to match the configuration."""
-        wanted = self._config.standing_querier()
+        wanted = self._config.effective_querier()
         self._election.first_come = self._config.elected_querier_only
         # The kernel runs the timer for MLD queries that it cannot send, and treats :: as the lowest address.
         queries_in_vain = wanted is None and self._config.querier is not None
@@ -536,7 +538,7 @@ class SnoopingSwitch:
             querier = Querier(wanted, ports=self._up, election=self._election)
             self._use_querier(querier)
             if before is not None and self._config.elected_querier_only:
-                return querier.go_on_for(before)
+                return querier.take_over_from(before)
         effects = [] if before is None else before.stop(now, cause)
         return effects if self._querier is None else effects + self._querier.start(now, cause)
 
@@ -553,20 +555,20 @@ class SnoopingSwitch:
         """
         if not self._on:
             cause = _OVERFLOWED if self._config.snooping else _IS_OFF
-            return [*self._forwarding.off(self._config, cause)]
+            return [*self._forwarding.disable_pruning(self._config, cause)]
         own = self._querier
         if own is not None and own.general_queries > self._queries_counted:
-            self._forwarding.queries_passed(own.general_queries - self._queries_counted)
+            self._forwarding.count_queries(own.general_queries - self._queries_counted)
             self._queries_counted = own.general_queries
             self._expect_answers(None, now + own.config.max_response_s)
         if response_s is None:
             response_s = 0.0 if own is None else own.config.max_response_s
-        crowded = self._routers.crowd(self._learning.crowded(self._ports))
-        believed = self._election.believed
+        crowded = self._routers.set_over_limit(self._learning.ports_over_limit(self._ports))
+        believed = self._election.elected
         self._learning.no_querier_known = believed is None
         self._learning.router_ports = self._routers.ports
         address = None if believed is None else believed.address
-        mode = self._forwarding.settle(self._config, address, bool(self._routers.ports), now, response_s)
+        mode = self._forwarding.update(self._config, address, bool(self._routers.ports), now, response_s)
         return [*crowded, *mode]
 
     def _set_link_state(self, port: str, up: bool) -> None:

@@ -10,9 +10,9 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from multicast_harness.net.protocols.dialect import Dialect, never_pruned, of_the_link
+from multicast_harness.net.protocols.dialect import Dialect, is_link_local_group, never_pruned
 from multicast_harness.net.protocols.effects import Unregistered
-from multicast_harness.net.protocols.port_groups import RefusedGroups, StaticGroup, refuses
+from multicast_harness.net.protocols.port_groups import RefusedGroups, StaticGroup, rejects
 from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.net.protocols.storm_control import PortLimit
 from multicast_harness.net.wire.membership import Address, Message
@@ -314,7 +314,7 @@ class SnoopingConfig:
             spared_all_floods=self.spared_all_floods,
         )
 
-    def reads(self, *, router_alert: bool) -> bool:
+    def recognises(self, *, router_alert: bool) -> bool:
         """Return whether the switch recognises a message with or without a Router Alert as IGMP or MLD."""
         return router_alert or not (self.mld_needs_alert and self.dialect is Dialect.MLD)
 
@@ -322,19 +322,19 @@ class SnoopingConfig:
         """Return whether the switch supports the protocol version of this message."""
         return self.dialect.version_of(message) <= self.newest_version
 
-    def refuses(self, message: Message, port: str) -> bool:
+    def rejects(self, message: Message, port: str) -> bool:
         """Return whether the port's filters reject every group in a message."""
-        return bool(self.refused_groups) and refuses(self.refused_groups, message, port)
+        return bool(self.refused_groups) and rejects(self.refused_groups, message, port)
 
     def never_prunes(self, group: Address) -> bool:
         """Return whether the group is flooded regardless of the tables."""
-        return never_pruned(group) or (self.floods_link_groups and of_the_link(group))
+        return never_pruned(group) or (self.floods_link_groups and is_link_local_group(group))
 
-    def leaves_fast(self, port: str) -> bool:
+    def has_fast_leave(self, port: str) -> bool:
         """Return whether fast leave applies to this port."""
         return self.fast_leave or port in self.fast_leave_ports
 
-    def standing_querier(self) -> QuerierConfig | None:
+    def effective_querier(self) -> QuerierConfig | None:
         """Return the effective querier configuration, with the switch's last member settings applied.
 
         Return None if the querier does not run. Disabling snooping also disables the querier, as on the Linux

@@ -25,7 +25,7 @@ class PortLimit:
         return max(1, math.ceil(self.rate_per_s))
 
 
-class PacketBudget:
+class TokenBucket:
     """The token bucket of one port. It starts full."""
 
     def __init__(self, limit: PortLimit, now: float) -> None:
@@ -33,7 +33,7 @@ class PacketBudget:
         self._left = float(limit.burst)
         self._counted_s = now
 
-    def takes(self, now: float) -> bool:
+    def try_consume(self, now: float) -> bool:
         """Return whether a packet arriving now is accepted, and consume a token if it is."""
         earned = (now - self._counted_s) * self.limit.rate_per_s
         self._left = min(self._left + earned, float(self.limit.burst))

@@ -34,11 +34,11 @@ class ReportSuppression:
         else:
             self._relayed.discard(group)
 
-    def awaits(self, now: float) -> bool:
+    def expects_answers(self, now: float) -> bool:
         """Return whether a report received now could be the answer to a query."""
         return now <= self._answers_until_s
 
-    def records_heard(self, group: Address) -> None:
+    def note_records(self, group: Address) -> None:
         """Note that a group record was received for this group."""
         self._with_records.add(group)
 

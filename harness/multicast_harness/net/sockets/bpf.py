@@ -13,10 +13,10 @@ import struct
 from collections.abc import Iterable, Sequence
 
 from multicast_harness.net.wire import ipv6, mld
-from multicast_harness.net.wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, ETHERTYPES_OF_TAGS
+from multicast_harness.net.wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, VLAN_ETHERTYPES
 from multicast_harness.net.wire.pim import PROTOCOL_PIM
 
-LARGEST_FRAME = 65600
+MAX_FRAME = 65600
 _HEADERS = 128
 """The snap length that covers a datagram's headers and the probe header."""
 _SO_ATTACH_FILTER = 26
@@ -86,7 +86,7 @@ _CONTROL: tuple[_Line, ...] = (
     "leave",
     (_RET, 0),
     "take",
-    (_RET, LARGEST_FRAME),
+    (_RET, MAX_FRAME),
 )
 
 CONTROL_FRAMES = _assembled(_CONTROL)
@@ -97,7 +97,7 @@ ff02::d).
 """
 
 CONTROL_AND_TAGGED = _assembled(
-    ((_LD_H, 12), *((_JEQ, kind, "take", "") for kind in ETHERTYPES_OF_TAGS), *_CONTROL)
+    ((_LD_H, 12), *((_JEQ, kind, "take", "") for kind in VLAN_ETHERTYPES), *_CONTROL)
 )
 """Like ``CONTROL_FRAMES``, plus all frames with a VLAN tag that the kernel left in, usually an inner tag."""
 
@@ -172,7 +172,7 @@ _UDP_HEADER = 8
 _LOADS = ((4, _LD_W), (2, _LD_H), (1, _LD_B))
 
 
-def beginning(payload: bytes) -> tuple[Instruction, ...]:
+def prefix_filter(payload: bytes) -> tuple[Instruction, ...]:
     """Return a UDP socket filter that accepts datagrams whose payload starts with ``payload``.
 
     On a UDP socket, offsets are relative to the UDP header.
@@ -184,13 +184,13 @@ def beginning(payload: bytes) -> tuple[Instruction, ...]:
         wanted = int.from_bytes(payload[at : at + size], "big")
         lines += [(load, _UDP_HEADER + at), (_JEQ, wanted, "", "leave")]
         at += size
-    return _assembled((*lines, (_RET, LARGEST_FRAME), "leave", (_RET, 0)))
+    return _assembled((*lines, (_RET, MAX_FRAME), "leave", (_RET, 0)))
 
 
-def whole(program: Iterable[Instruction]) -> tuple[Instruction, ...]:
+def without_truncation(program: Iterable[Instruction]) -> tuple[Instruction, ...]:
     """Return a copy of a program that accepts matching frames in full instead of truncating them."""
     return tuple(
-        (code, 0, 0, LARGEST_FRAME) if code == _RET and value else (code, true, false, value)
+        (code, 0, 0, MAX_FRAME) if code == _RET and value else (code, true, false, value)
         for code, true, false, value in program
     )
 

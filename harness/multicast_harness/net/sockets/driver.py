@@ -16,22 +16,22 @@ from typing import Protocol
 
 from multicast_harness.net.protocols.probes.program import (
     Effect,
-    Ended,
     Endpoint,
     Event,
-    Incoming,
+    IncomingDatagram,
     Join,
     Leave,
     Program,
-    SocketsWanted,
+    ProgramExited,
+    SocketSpec,
     Transmit,
 )
 from multicast_harness.net.sockets import bpf
 from multicast_harness.net.sockets.groups import (
+    InterfaceSelector,
     Target,
-    Via,
     change_membership,
-    hear_only_joined,
+    receive_only_joined,
     send_groups_via,
     sockaddr,
 )
@@ -95,7 +95,7 @@ class ProbeSockets:
     a separate one.
     """
 
-    def __init__(self, wanted: SocketsWanted, via: Via) -> None:
+    def __init__(self, wanted: SocketSpec, via: InterfaceSelector) -> None:
         self._via = via
         self._zone = via.index
         self._dropped = 0
@@ -115,7 +115,7 @@ class ProbeSockets:
             self.close()
             raise
 
-    def _open(self, wanted: SocketsWanted, *, buffer: int | None) -> socket.socket:
+    def _open(self, wanted: SocketSpec, *, buffer: int | None) -> socket.socket:
         sock = socket.socket(_FAMILIES[wanted.version], socket.SOCK_DGRAM | socket.SOCK_CLOEXEC)
         if buffer is not None:
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, buffer)
@@ -127,7 +127,7 @@ class ProbeSockets:
             sock.setsockopt(socket.IPPROTO_IPV6, _IPV6_RECVHOPLIMIT, 1)
         return sock
 
-    def _set_up(self, own: socket.socket, wanted: SocketsWanted, port: int) -> None:
+    def _set_up(self, own: socket.socket, wanted: SocketSpec, port: int) -> None:
         hops = wanted.hops if wanted.unicast_hops is None else wanted.unicast_hops
         if wanted.version == 4:
             own.setsockopt(socket.IPPROTO_IP, socket.IP_TTL, hops)
@@ -147,14 +147,14 @@ class ProbeSockets:
         if wanted.peer is not None:
             own.connect(sockaddr(wanted.peer.address, wanted.peer.port, self._zone))
 
-    def _open_group(self, wanted: SocketsWanted, group: Address) -> None:
+    def _open_group(self, wanted: SocketSpec, group: Address) -> None:
         sock = self.group = self._open(wanted, buffer=wanted.buffer)
         if wanted.shared:
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         if group.is_multicast:
-            hear_only_joined(sock, wanted.version)
+            receive_only_joined(sock, wanted.version)
         if wanted.group_beginning:
-            bpf.install(sock, bpf.beginning(wanted.group_beginning))
+            bpf.install(sock, bpf.prefix_filter(wanted.group_beginning))
         port = self.port if wanted.group_port is None else wanted.group_port
         sock.bind(sockaddr(group, port, self._zone))
 
@@ -197,7 +197,13 @@ class Driver:
     """
 
     def __init__(
-        self, program: Program, loop: Loop, listener: Listener, *, via: Via, clock: Clock | None = None
+        self,
+        program: Program,
+        loop: Loop,
+        listener: Listener,
+        *,
+        via: InterfaceSelector,
+        clock: Clock | None = None,
     ) -> None:
         self.ended: int | None = None
         self.sockets = ProbeSockets(program.sockets, via)
@@ -268,7 +274,7 @@ class Driver:
                 continue
             hops, to = _read_ancillary(ancillary)
             sender = self._senders.get(address[:2]) or self._new_sender(address)
-            datagram = Incoming(payload=payload, sender=sender, by_group=by_group, hops=hops, to=to)
+            datagram = IncomingDatagram(payload=payload, sender=sender, by_group=by_group, hops=hops, to=to)
             now = self._clock.now()
             self._apply_effects(self._program.receive(datagram, now), now)
 
@@ -292,7 +298,7 @@ class Driver:
                 case Join() | Leave():
                     self.sockets.change_membership(effect)
                     self._listener(effect, now)
-                case Ended():
+                case ProgramExited():
                     self.ended = effect.status
                     self.close()
                     self._listener(effect, now)

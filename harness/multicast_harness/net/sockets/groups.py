@@ -28,7 +28,7 @@ Target = tuple[str, int] | tuple[str, int, int, int]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Via:
+class InterfaceSelector:
     """Selects an interface by ``index``, by ``address`` if the index is 0, or by route if neither is set."""
 
     index: int = 0
@@ -41,7 +41,7 @@ class Via:
 
 
 def send_groups_via(
-    sock: socket.socket, version: int, via: Via, *, hops: int | None = None, loop: bool = False
+    sock: socket.socket, version: int, via: InterfaceSelector, *, hops: int | None = None, loop: bool = False
 ) -> None:
     """Set the outgoing interface for multicast.
 
@@ -61,7 +61,7 @@ def send_groups_via(
     sock.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_LOOP, loop)
 
 
-def hear_only_joined(sock: socket.socket, version: int) -> None:
+def receive_only_joined(sock: socket.socket, version: int) -> None:
     """Restrict a socket to the groups that it joined, excluding those joined by other sockets."""
     if version == 4:
         sock.setsockopt(socket.IPPROTO_IP, _IP_MULTICAST_ALL, 0)
@@ -70,7 +70,12 @@ def hear_only_joined(sock: socket.socket, version: int) -> None:
 
 
 def change_membership(
-    sock: socket.socket, group: Address, via: Via, *, joined: bool, source: Address | None = None
+    sock: socket.socket,
+    group: Address,
+    via: InterfaceSelector,
+    *,
+    joined: bool,
+    source: Address | None = None,
 ) -> None:
     """Join or leave a group, for all sources or for one."""
     if source is not None:
@@ -83,7 +88,9 @@ def change_membership(
         sock.setsockopt(socket.IPPROTO_IPV6, option, struct.pack("16sI", group.packed, via.index))
 
 
-def _change_source(sock: socket.socket, group: Address, via: Via, joined: bool, source: Address) -> None:
+def _change_source(
+    sock: socket.socket, group: Address, via: InterfaceSelector, joined: bool, source: Address
+) -> None:
     if isinstance(group, IPv4Address) and isinstance(via.address, IPv4Address):
         option = _IP_ADD_SOURCE_MEMBERSHIP if joined else _IP_DROP_SOURCE_MEMBERSHIP
         sock.setsockopt(socket.IPPROTO_IP, option, group.packed + via.address.packed + source.packed)

@@ -61,7 +61,7 @@ def interfaces() -> tuple[Interface, ...]:
                     found.append(_interface(message))
 
 
-def above(of: Interface, among: Iterable[Interface]) -> tuple[Interface, ...]:
+def upper_interfaces(of: Interface, among: Iterable[Interface]) -> tuple[Interface, ...]:
     """Return the interfaces stacked on this one, recursively: its bridge or bond and its VLANs."""
     every = tuple(among)
     found = {of.index: of}

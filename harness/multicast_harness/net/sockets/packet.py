@@ -12,7 +12,7 @@ import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness.net.sockets.bpf import LARGEST_FRAME, Instruction, attach
+from multicast_harness.net.sockets.bpf import MAX_FRAME, Instruction, attach
 
 ETH_P_ALL = 0x0003
 SOL_PACKET = 263
@@ -40,14 +40,14 @@ def newly_dropped(sock: socket.socket) -> int:
     return int(struct.unpack("II", sock.getsockopt(SOL_PACKET, _PACKET_STATISTICS, 8))[1])
 
 
-class Stamps:
+class ReceiveTimestamps:
     """Converts the kernel's receive timestamps to the monotonic clock."""
 
     def __init__(self) -> None:
         self._offset_ns = time.monotonic_ns() - time.time_ns()
 
     @staticmethod
-    def ask_for(sock: socket.socket) -> None:
+    def enable(sock: socket.socket) -> None:
         """Enable receive timestamps on a socket."""
         sock.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
 
@@ -80,7 +80,7 @@ class Tap:
     ) -> None:
         protocol = socket.htons(ETH_P_ALL) if port is None else 0  # all ports now, or one port below
         self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
-        Stamps.ask_for(self.socket)
+        ReceiveTimestamps.enable(self.socket)
         if not outgoing:
             self.socket.setsockopt(SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)
         if program is not None:
@@ -88,7 +88,7 @@ class Tap:
         grow_buffer(self.socket)
         if port is not None:
             self.socket.bind((port, ETH_P_ALL))
-        self._stamps = Stamps()
+        self._stamps = ReceiveTimestamps()
 
     def fileno(self) -> int:
         """Return the descriptor to watch."""
@@ -98,7 +98,7 @@ class Tap:
         """Yield all queued frames."""
         while True:
             try:
-                data, ancillary, _, address = self.socket.recvmsg(LARGEST_FRAME, ANCILLARY_BYTES)
+                data, ancillary, _, address = self.socket.recvmsg(MAX_FRAME, ANCILLARY_BYTES)
             except BlockingIOError:
                 return
             except OSError:  # ENETDOWN is raised once when a port goes down; the tap remains usable

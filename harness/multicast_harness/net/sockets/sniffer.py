@@ -18,11 +18,17 @@ from dataclasses import dataclass
 from multicast_harness.net.sockets.bpf import (
     CONTROL_AND_TAGGED,
     DATA_TO_GROUPS,
-    LARGEST_FRAME,
+    MAX_FRAME,
     Instruction,
     attach,
 )
-from multicast_harness.net.sockets.packet import ETH_P_ALL, SOL_PACKET, Stamps, grow_buffer, newly_dropped
+from multicast_harness.net.sockets.packet import (
+    ETH_P_ALL,
+    SOL_PACKET,
+    ReceiveTimestamps,
+    grow_buffer,
+    newly_dropped,
+)
 from multicast_harness.net.wire import ethernet
 
 _ADD_MEMBERSHIP, _AUXDATA = 1, 8
@@ -47,7 +53,7 @@ class CapturedFrame:
     here: bool
 
 
-class Ear:
+class Sniffer:
     """Captures on one interface of the current network namespace until it is closed.
 
     If ``all_groups`` is false, the interface's multicast filter is left unchanged. Use this for a bridge,
@@ -56,7 +62,7 @@ class Ear:
     """
 
     def __init__(self, interface: str, *, all_groups: bool = True) -> None:
-        self._stamps = Stamps()
+        self._stamps = ReceiveTimestamps()
         self.messages = _open(interface, CONTROL_AND_TAGGED, all_groups)
         try:
             self.data = _open(interface, DATA_TO_GROUPS, all_groups)
@@ -66,14 +72,14 @@ class Ear:
         self.lost_messages = 0
         self.lost_data = 0
 
-    def heard(self, sock: socket.socket) -> Iterator[CapturedFrame]:
+    def read_frames(self, sock: socket.socket) -> Iterator[CapturedFrame]:
         """Yield the frames queued on one of the two sockets, up to the batch limit.
 
         Raises OSError if the interface is gone. An interface that only went down may come up again.
         """
         for _ in range(_READ_BATCH):
             try:
-                data, ancillary, _, address = sock.recvmsg(LARGEST_FRAME, _ANCILLARY_BYTES)
+                data, ancillary, _, address = sock.recvmsg(MAX_FRAME, _ANCILLARY_BYTES)
             except BlockingIOError:
                 return
             yield CapturedFrame(
@@ -97,7 +103,7 @@ def _open(interface: str, program: Iterable[Instruction], all_groups: bool) -> s
     """Open a socket with protocol 0, so that it receives nothing until it is filtered and bound."""
     sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC, 0)
     try:
-        Stamps.ask_for(sock)
+        ReceiveTimestamps.enable(sock)
         sock.setsockopt(SOL_PACKET, _AUXDATA, 1)
         attach(sock, program)
         grow_buffer(sock)
@@ -117,6 +123,6 @@ def _with_tag(frame: bytes, ancillary: Iterable[tuple[int, int, bytes]]) -> byte
         if level == SOL_PACKET and kind == _AUXDATA and len(value) >= _AUX.size:
             status, _, _, _, _, control, ethertype = _AUX.unpack_from(value)
             if status & _TAG_IS_VALID:
-                known = ethertype if status & _TAG_TYPE_IS_VALID else ethernet.ETHERTYPES_OF_TAGS[0]
+                known = ethertype if status & _TAG_TYPE_IS_VALID else ethernet.VLAN_ETHERTYPES[0]
                 return ethernet.tagged(frame, control, known)
     return frame

@@ -88,7 +88,7 @@ def detach_mount(target: str) -> None:
     _check(_libc().umount2(_text(target), ctypes.c_int(_MNT_DETACH)), target)
 
 
-def nameless_folder() -> int:
+def anonymous_tmpfs() -> int:
     """Return a descriptor for an empty tmpfs directory that is not mounted anywhere (Linux 5.2)."""
     context = _number(_libc().syscall(_SYS_FSOPEN, b"tmpfs", _CLOEXEC))
     try:
@@ -106,7 +106,7 @@ def sleep_until(monotonic_ns: int) -> None:
         raise OSError(number, os.strerror(number))
 
 
-def end_with_parent(number: int) -> None:
+def set_parent_death_signal(number: int) -> None:
     """Have the kernel signal this process when its parent exits for any reason. 0 disables this."""
     _check(_libc().prctl(ctypes.c_int(_PR_SET_PDEATHSIG), ctypes.c_ulong(number)))
 

@@ -6,11 +6,11 @@ import signal
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-ENDING = frozenset({signal.SIGINT, signal.SIGTERM})
+TERMINATION_SIGNALS = frozenset({signal.SIGINT, signal.SIGTERM})
 
 
 @contextmanager
-def signals_held() -> Iterator[set[signal.Signals]]:
+def signals_blocked() -> Iterator[set[signal.Signals]]:
     """Block SIGINT and SIGTERM in the ``with`` block, so that no child process is left unrecorded.
 
     Yield the previous signal mask as a set. On Windows, which has no signal masks and runs no labs, nothing
@@ -19,7 +19,9 @@ def signals_held() -> Iterator[set[signal.Signals]]:
     if not hasattr(signal, "pthread_sigmask"):
         yield set()
         return
-    mask = {signal.Signals(number) for number in signal.pthread_sigmask(signal.SIG_BLOCK, ENDING)}
+    mask = {
+        signal.Signals(number) for number in signal.pthread_sigmask(signal.SIG_BLOCK, TERMINATION_SIGNALS)
+    }
     try:
         yield mask
     finally:

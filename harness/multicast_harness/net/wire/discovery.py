@@ -17,19 +17,19 @@ MINIMUM_SIZE = _HEADER.size
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Finding:
+class DiscoveryMessage:
     """A discovery request, or the reply to the request with this number."""
 
     is_answer: bool
     number: int
 
 
-def pack(message: Finding, size: int) -> bytes:
+def pack(message: DiscoveryMessage, size: int) -> bytes:
     """Encode a message, padded to ``size`` bytes. It is never shorter than ``MINIMUM_SIZE``."""
     return _HEADER.pack(_MAGIC, message.is_answer, message.number).ljust(size, b"\0")
 
 
-def parse(data: bytes) -> Finding:
+def parse(data: bytes) -> DiscoveryMessage:
     """Parse a message. Raises Malformed if the data is not a discovery message."""
     if len(data) < MINIMUM_SIZE:
         msg = f"truncated discovery message: expected at least {MINIMUM_SIZE} bytes, got {len(data)}"
@@ -37,4 +37,4 @@ def parse(data: bytes) -> Finding:
     magic, is_answer, number = _HEADER.unpack_from(data)
     if magic != _MAGIC:
         raise Malformed("the datagram is not a peer discovery message")
-    return Finding(is_answer=bool(is_answer), number=number)
+    return DiscoveryMessage(is_answer=bool(is_answer), number=number)

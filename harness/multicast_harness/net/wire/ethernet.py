@@ -17,7 +17,7 @@ from multicast_harness.net.wire.membership import Address
 HEADER = struct.Struct("!6s6sH")
 ETHERTYPE_IPV4 = 0x0800
 ETHERTYPE_IPV6 = 0x86DD
-ETHERTYPES_OF_TAGS = (0x8100, 0x88A8)
+VLAN_ETHERTYPES = (0x8100, 0x88A8)
 """The EtherTypes of customer and service provider VLAN tags."""
 MAC_LENGTH = 6
 
@@ -53,7 +53,7 @@ def multicast_mac(group: Address) -> bytes:
     return (_GROUP_PREFIX_V6 | int(group) & 0xFFFFFFFF).to_bytes(MAC_LENGTH, "big")
 
 
-def is_for(mac: bytes, frame: bytes) -> bool:
+def is_addressed_to(mac: bytes, frame: bytes) -> bool:
     """Return whether a frame is addressed to this MAC address or to a group."""
     return bool(frame[0] & 1) or frame[:MAC_LENGTH] == mac
 
@@ -76,7 +76,7 @@ def decode(data: bytes) -> EthernetFrame:
     )
 
 
-def tagged(frame: bytes, control: int, ethertype: int = ETHERTYPES_OF_TAGS[0]) -> bytes:
+def tagged(frame: bytes, control: int, ethertype: int = VLAN_ETHERTYPES[0]) -> bytes:
     """Return the frame with a new outermost VLAN tag. ``control`` is the 16-bit priority and VLAN ID."""
     return frame[:_TAG_AT] + _TAG.pack(ethertype, control) + frame[_TAG_AT:]
 
@@ -90,7 +90,7 @@ def untagged(frame: bytes) -> tuple[tuple[int, ...], bytes]:
     at, vlans = _TAG_AT, []
     while len(frame) >= at + _TAG.size:
         kind, control = _TAG.unpack_from(frame, at)
-        if kind not in ETHERTYPES_OF_TAGS:
+        if kind not in VLAN_ETHERTYPES:
             break
         if control & _VLAN_BITS:
             vlans.append(control & _VLAN_BITS)

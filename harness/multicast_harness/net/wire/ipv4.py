@@ -18,7 +18,7 @@ from multicast_harness.net.wire.malformed import Malformed
 HEADER = struct.Struct("!BBHHHBBH4s4s")
 PROTOCOL_IGMP = 2
 ROUTER_ALERT = b"\x94\x04\x00\x00"
-LONGEST = 65535
+MAX_LENGTH = 65535
 
 _PROTOCOL_OFFSET = 9
 _DONT_FRAGMENT = 0x4000
@@ -55,8 +55,8 @@ def encode(packet: Ipv4Packet) -> bytes:
     options = ROUTER_ALERT if packet.router_alert else b""
     header_length = HEADER.size + len(options)
     length = header_length + len(packet.payload)
-    if length > LONGEST:
-        msg = f"an IPv4 packet must be at most {LONGEST} bytes long, got {length}"
+    if length > MAX_LENGTH:
+        msg = f"an IPv4 packet must be at most {MAX_LENGTH} bytes long, got {length}"
         raise ValueError(msg)
     header = bytearray(
         HEADER.pack(

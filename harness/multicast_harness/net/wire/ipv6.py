@@ -16,8 +16,8 @@ from multicast_harness.net.wire.malformed import Malformed
 HEADER = struct.Struct("!IHBB16s16s")
 PROTOCOL_ICMPV6 = 58
 PROTOCOL_FRAGMENT = 44
-LONGEST_PAYLOAD = 65535
-SMALLEST_MTU = 1280
+MAX_PAYLOAD = 65535
+MIN_MTU = 1280
 """The minimum MTU of an IPv6 link (RFC 8200 section 5)."""
 
 _HOP_BY_HOP, _ROUTING, _DESTINATION_OPTIONS = 0, 43, 60
@@ -43,8 +43,8 @@ def encode(packet: Ipv6Packet) -> bytes:
     """Encode a packet. Raises ValueError if its payload would be longer than 65535 bytes."""
     options = bytes([packet.protocol, 0]) + _ALERT_MLD + _PAD_2 if packet.router_alert else b""
     length = len(options) + len(packet.payload)
-    if length > LONGEST_PAYLOAD:
-        msg = f"an IPv6 payload must be at most {LONGEST_PAYLOAD} bytes long, got {length}"
+    if length > MAX_PAYLOAD:
+        msg = f"an IPv6 payload must be at most {MAX_PAYLOAD} bytes long, got {length}"
         raise ValueError(msg)
     header = HEADER.pack(
         6 << 28 | packet.traffic_class << 20,

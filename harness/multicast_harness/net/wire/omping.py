@@ -24,7 +24,7 @@ from multicast_harness.net.wire.membership import Address
 VERSION = 2
 CLIENT_ID_BYTES = 24
 SESSION_BYTES = 16
-MOST_SEQUENCE = (1 << 32) - 1
+MAX_SEQUENCE = (1 << 32) - 1
 
 
 class MessageType(IntEnum):
@@ -246,7 +246,7 @@ _NOT_IN_ANSWERS = frozenset(
 )
 
 
-class Asked(NamedTuple):
+class QueryFields(NamedTuple):
     """The query fields that a server needs. ``plain`` is true if the query has omping's standard layout."""
 
     sequence: int | None
@@ -265,7 +265,7 @@ class Answer(NamedTuple):
     ttl: int | None
 
 
-def beginning_of_answers(id_prefix: bytes) -> bytes:
+def answer_prefix(id_prefix: bytes) -> bytes:
     """Return the first bytes of all answers to clients whose IDs start with ``id_prefix``.
 
     This relies on servers preserving the order of options.
@@ -280,25 +280,25 @@ def query(client_id: bytes, sequence: int, stamp_us: int, group: Address, sessio
     """
     seconds, microseconds = divmod(stamp_us, 10**6)
     body = _BODY.pack(
-        _QUERY_HEAD, client_id, _SEQUENCE_HEAD, sequence, _TIME_HEAD, seconds & MOST_SEQUENCE, microseconds
+        _QUERY_HEAD, client_id, _SEQUENCE_HEAD, sequence, _TIME_HEAD, seconds & MAX_SEQUENCE, microseconds
     )
     packed = group.packed
     head = _GROUP_HEADS[_GROUP_HEAD_BYTES + len(packed)]
     return body + head + packed + tlv.pack_one(Option.SESSION, session)
 
 
-def read_query(data: bytes) -> Asked:
+def read_query(data: bytes) -> QueryFields:
     """Parse a version 2 query in any layout. Raises Malformed for any other data."""
     body = _plain_body(data, _SESSION_OPTION_BYTES, _SESSION_HEAD) if data.startswith(_QUERY_HEAD) else None
     if body is not None:
-        return Asked(body[3], data[-SESSION_BYTES:], has_group=True, wants_time=False, plain=True)
+        return QueryFields(body[3], data[-SESSION_BYTES:], has_group=True, wants_time=False, plain=True)
     message = parse(data)
     if message.kind is not MessageType.QUERY or message.version != VERSION:
         msg = "the message is not a version 2 omping query"
         raise Malformed(msg)
     wants_time = Option.SERVER_TIME in message.requested
     has_group = message.group is not None
-    return Asked(message.sequence, message.session, has_group, wants_time, plain=False)
+    return QueryFields(message.sequence, message.session, has_group, wants_time, plain=False)
 
 
 def _plain_body(data: bytes, tail_bytes: int, tail_head: bytes) -> tuple[Any, ...] | None:

@@ -23,7 +23,7 @@ _RECORD = "IIII"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Captured:
+class PcapRecord:
     """A captured frame and its timestamp."""
 
     time_s: float
@@ -49,7 +49,7 @@ class PcapWriter:
         self._file.write(self._record.pack(seconds, fraction, len(kept), len(frame)) + kept)
 
 
-def read(file: BinaryIO) -> Iterator[Captured]:
+def read(file: BinaryIO) -> Iterator[PcapRecord]:
     """Yield the frames of a capture. Raises Malformed for another format or a truncated file."""
     order, units = _read_head(file)
     record = struct.Struct(order + _RECORD)
@@ -63,7 +63,7 @@ def read(file: BinaryIO) -> Iterator[Captured]:
         frame = file.read(kept)
         if len(frame) < kept:
             raise Malformed("the capture file is truncated in the middle of a frame")
-        yield Captured(time_s=seconds + fraction / units, frame=frame)
+        yield PcapRecord(time_s=seconds + fraction / units, frame=frame)
 
 
 def _read_head(file: BinaryIO) -> tuple[str, int]:

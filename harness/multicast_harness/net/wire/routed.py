@@ -27,7 +27,7 @@ def destination_and_hops(frame: bytes) -> tuple[Address, int]:
     return IPv6Address(bytes(frame[_DESTINATION6_AT : _DESTINATION6_AT + 16])), frame[_HOPS_AT]
 
 
-def passed_on(frame: bytes, mac: bytes) -> bytes:
+def forwarded(frame: bytes, mac: bytes) -> bytes:
     """Return the frame as a router forwards it from an interface with this MAC address.
 
     The destination MAC address is unchanged, because a group maps to the same address on every network.

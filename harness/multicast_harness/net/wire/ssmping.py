@@ -24,7 +24,7 @@ REQUEST = ord("Q")
 REPLY = ord("A")
 SERVER_VERSION = b"0.9.1 (20080418) [asm][size]"
 """The version and capability string of ssmpingd 0.9.1."""
-MOST_SIZE = 65535
+MAX_SIZE = 65535
 DEFAULT_GROUPS: dict[int, Address] = {
     4: IPv4Address("232.43.211.234"),
     6: IPv6Address("ff3e::4321:1234"),
@@ -69,7 +69,7 @@ class SsmpingRequest:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Wishes:
+class RequestOptions:
     """The request options that a server acts on, as opposed to those that it only echoes."""
 
     group: Address | None = None
@@ -79,7 +79,7 @@ class Wishes:
     def reply_bytes(self, request_bytes: int) -> int:
         """Return the length of a reply that honours these options."""
         length = request_bytes
-        if self.wants_version and length + _OPTION_HEAD + len(SERVER_VERSION) < MOST_SIZE:
+        if self.wants_version and length + _OPTION_HEAD + len(SERVER_VERSION) < MAX_SIZE:
             length += _OPTION_HEAD + len(SERVER_VERSION)
         if self.size is not None and length + _OPTION_HEAD <= self.size:
             length = self.size
@@ -128,7 +128,7 @@ def encode(request: SsmpingRequest) -> bytes:
     return bytes((REQUEST,)) + tlv.pack(options)
 
 
-def wishes(request: bytes) -> Wishes | None:
+def parse_request(request: bytes) -> RequestOptions | None:
     """Parse a request up to its group option, as a server does. Return None if it is not a request."""
     if not request or request[0] != REQUEST:
         return None
@@ -143,10 +143,10 @@ def wishes(request: bytes) -> Wishes | None:
         elif kind == Option.GROUP:
             group = _group(value)
             break
-    return Wishes(group=group, wants_version=wants_version, size=size)
+    return RequestOptions(group=group, wants_version=wants_version, size=size)
 
 
-def reply(request: bytes, granted: Wishes) -> bytes:
+def reply(request: bytes, granted: RequestOptions) -> bytes:
     """Build a reply: a copy of the request, followed by the version and padding if ``granted``."""
     room = granted.reply_bytes(len(request))
     data = bytes((REPLY,)) + request[1:]
@@ -157,7 +157,7 @@ def reply(request: bytes, granted: Wishes) -> bytes:
     return data
 
 
-def echo(data: bytes) -> Echo:
+def parse_reply(data: bytes) -> Echo:
     """Parse a reply as a client does. Requests are accepted too.
 
     Raises Malformed unless the pid, sequence number and timestamp all precede the first malformed option.

@@ -26,15 +26,16 @@ class TimeCode:
         return 1 << self.mantissa_bits + _SMALLEST_SHIFT
 
     @property
-    def longest(self) -> int:
+    def max_value(self) -> int:
         """The largest value that can be encoded."""
         return (2 << self.mantissa_bits) - 1 << _LONGEST_EXPONENT + _SMALLEST_SHIFT
 
     def encode(self, units: int) -> int:
         """Encode ``units``, rounding up to a representable value. Raises ValueError if out of range."""
-        if not 0 <= units <= self.longest:
+        if not 0 <= units <= self.max_value:
             msg = (
-                f"a time code of {self.mantissa_bits + 4} bits can represent 0 to {self.longest} units, got "
+                f"a time code of {self.mantissa_bits + 4} bits can "
+                f"represent 0 to {self.max_value} units, got "
                 f"{units}"
             )
             raise ValueError(msg)

@@ -16,11 +16,11 @@ from multicast_harness.net.wire.malformed import Malformed, UnknownType
 
 MAGIC = 0xC070
 VERSION = 3
-MOST_NODES = 384
+MAX_NODES = 384
 """The maximum number of nodes in a corosync cluster (PROCESSOR_COUNT_MAX)."""
-MOST_RETRANSMITS = 30
+MAX_RETRANSMITS = 30
 """The maximum length of a token's retransmit list (RETRANSMIT_ENTRIES_MAX)."""
-NOBODY = 0
+NO_NODE = 0
 """The null node ID, used in a leave message's header and in a token when no node is missing messages."""
 MULTICAST_HEADER = 45
 """The header size of a regular message, in bytes."""
@@ -183,7 +183,7 @@ def pack(message: Message) -> bytes:
         case Token():
             return _pack_token(message)
         case Join():
-            head = _head(MessageType.JOIN, NOBODY if message.leaving else message.sender)
+            head = _head(MessageType.JOIN, NO_NODE if message.leaving else message.sender)
             nodes, failed = sorted(message.nodes), sorted(message.failed)
             counts = (message.sender, len(nodes), len(failed), message.ring_sequence)
             return head + struct.pack(f"<IIIQ{len(nodes) + len(failed)}I", *counts, *nodes, *failed)
@@ -251,7 +251,7 @@ def parse(data: bytes) -> Message:
                 nodes=frozenset(reader.nodes(nodes)),
                 failed=frozenset(reader.nodes(failed)),
                 ring_sequence=ring,
-                leaving=sender == NOBODY,
+                leaving=sender == NO_NODE,
             )
         case MessageType.MERGE_DETECT:
             origin, *ring_id = reader.take(f"I{_RING}")
@@ -265,7 +265,7 @@ def parse(data: bytes) -> Message:
 def _token(reader: _Reader, sender: int) -> Token:
     sequence, rotation, lowest, held_back_by, representative, ring, *flow = reader.take(f"IIII{_RING}IIii")
     backlog, sent, recovering, count = flow
-    if not 0 <= count <= MOST_RETRANSMITS:
+    if not 0 <= count <= MAX_RETRANSMITS:
         raise Malformed(f"a Totem token has an invalid retransmit list length of {count}")
     wanted = [reader.take(f"{_RING}I") for _ in range(count)]
     return Token(
@@ -339,9 +339,9 @@ class _Reader:
 
     def nodes(self, count: int) -> tuple[int, ...]:
         """Read ``count`` node IDs."""
-        if count > MOST_NODES:
+        if count > MAX_NODES:
             raise Malformed(
-                f"a Totem message lists {count} nodes, but a cluster can have at most {MOST_NODES}"
+                f"a Totem message lists {count} nodes, but a cluster can have at most {MAX_NODES}"
             )
         return self.take(f"{count}I")
 

@@ -19,7 +19,11 @@ class ClusterReader(Reader):
         before = len(self.mistakes)
         tool = self.streams.tool(written.cluster, (*loc, "cluster"), self.mistakes)
         at_s = self.moments.at_s(written.at, (*loc, "at"))
-        if tool is None or at_s is None or not self.moments.in_time(at_s, (*loc, "at"), self.duration_s):
+        if (
+            tool is None
+            or at_s is None
+            or not self.moments.check_within_duration(at_s, (*loc, "at"), self.duration_s)
+        ):
             return None
         if not isinstance(tool, PlanCorosync):
             self.mistakes.add(

@@ -9,14 +9,14 @@ from multicast_harness.plan.workloads.discovery import PlanDiscovery
 from multicast_harness.scenario.expectations import Found
 
 
-def judged_at_s(tool: PlanDiscovery, hosts: tuple[str, ...], within_s: float) -> float:
+def discovery_deadline_s(tool: PlanDiscovery, hosts: tuple[str, ...], within_s: float) -> float:
     """Return the time by which discovery can be evaluated for all of ``hosts``."""
     pairs = ((host, peer) for host in hosts for peer in tool.peers_of(host))
     starts_s = [max(tool.start_of(host), tool.start_of(peer)) for host, peer in pairs]
     return max(starts_s, default=tool.start_s) + within_s
 
 
-class FoundReader(Reader):
+class DiscoveryReader(Reader):
     """Resolves discovery expectations and collects validation errors."""
 
     def read(self, written: Found, loc: Loc, where: Origin) -> ExpectFound | None:
@@ -35,8 +35,8 @@ class FoundReader(Reader):
             self.mistakes.add(
                 (*loc, "by"), '"by" selects no nodes; specify at least one node that performs the discovery'
             )
-        by_s = judged_at_s(tool, hosts, written.within)
-        self.moments.in_time(by_s, (*loc, "within"), self.duration_s)
+        by_s = discovery_deadline_s(tool, hosts, written.within)
+        self.moments.check_within_duration(by_s, (*loc, "within"), self.duration_s)
         if len(self.mistakes) > before:
             return None
         return ExpectFound(

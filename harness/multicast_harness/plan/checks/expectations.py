@@ -14,8 +14,8 @@ from multicast_harness.plan.checks.queriers import QuerierReader
 from multicast_harness.plan.checks.reader import Reader
 from multicast_harness.plan.checks.reports import ReportReader
 from multicast_harness.plan.checks.tables import TableReader
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
-from multicast_harness.plan.resolve.times import Moments
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.types.model import (
     ROUNDING,
@@ -55,7 +55,7 @@ from multicast_harness.scenario.expectations import Expectation as Written
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.source.duration import text as seconds
 
-EVIDENCE = 10
+DEFAULT_WINDOW_DATAGRAMS = 10
 """The number of datagrams per sender that are evaluated if an expectation has no end time."""
 
 _AUDIENCES = {audience.value: audience for audience in Audience if audience is not Audience.NAMED}
@@ -71,8 +71,8 @@ class Expectations:
         variant: LoadedVariant,
         names: Names,
         network: PlannedNetwork,
-        moments: Moments,
-        mistakes: Mistakes,
+        moments: TimeResolver,
+        mistakes: ErrorCollector,
     ) -> None:
         self._variant = variant
         self._names = names
@@ -95,7 +95,12 @@ class Expectations:
                 continue
             if isinstance(written, Reports):
                 reporting = (tool for tool in streams.tools if tool.name == written.reports)
-                latest_s = max([latest_s, *(tool.start_s + EVIDENCE * tool.period_s for tool in reporting)])
+                latest_s = max(
+                    [
+                        latest_s,
+                        *(tool.start_s + DEFAULT_WINDOW_DATAGRAMS * tool.period_s for tool in reporting),
+                    ]
+                )
                 continue
             if isinstance(written, Found):
                 looking = (tool for tool in streams.tools if tool.name == written.found)
@@ -105,7 +110,7 @@ class Expectations:
             judged = self._evaluated_streams(written, streams, loc)
             slowest_s = max((stream.period_s for stream in judged), default=0.0)
             start_s = max((stream.start_s for stream in judged), default=0.0)
-            latest_s = max(latest_s, self._end_s(written, loc, start_s, EVIDENCE * slowest_s))
+            latest_s = max(latest_s, self._end_s(written, loc, start_s, DEFAULT_WINDOW_DATAGRAMS * slowest_s))
             period_s = max(period_s, slowest_s)
         return latest_s, period_s
 
@@ -205,9 +210,9 @@ class Expectations:
 
                 return reader(ClusterReader).read(written, loc, where)
             case Found():
-                from multicast_harness.plan.checks.discovered_nodes import FoundReader  # noqa: PLC0415  only needed for discovery
+                from multicast_harness.plan.checks.discovered_nodes import DiscoveryReader  # noqa: PLC0415  only needed for discovery
 
-                return reader(FoundReader).read(written, loc, where)
+                return reader(DiscoveryReader).read(written, loc, where)
             case _:
                 assert_never(written)
 
@@ -452,8 +457,8 @@ class Expectations:
             )
             return None
         in_time = (
-            self._moments.in_time(from_s, opens, duration_s),
-            self._moments.in_time(until_s, (*loc, "until"), duration_s),
+            self._moments.check_within_duration(from_s, opens, duration_s),
+            self._moments.check_within_duration(until_s, (*loc, "until"), duration_s),
         )
         return (from_s, until_s) if all(in_time) else None
 

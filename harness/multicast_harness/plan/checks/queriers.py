@@ -42,7 +42,11 @@ class QuerierReader(Reader):
             (candidate for candidate in self.network.hosts if known and candidate.name == written.router),
             None,
         )
-        if at_s is None or host is None or not self.moments.in_time(at_s, (*loc, "at"), self.duration_s):
+        if (
+            at_s is None
+            or host is None
+            or not self.moments.check_within_duration(at_s, (*loc, "at"), self.duration_s)
+        ):
             return None
         seen = {Dialect.IGMP: written.querier, Dialect.MLD: written.mld_querier}
         for dialect, key in _KEYS.items():
@@ -116,7 +120,7 @@ class QuerierReader(Reader):
             text = f"the time window is empty: it starts at {seconds(from_s)} and ends at {seconds(until_s)}"
             self.mistakes.add(place, text)
             return None
-        in_time = self.moments.in_time(until_s, (*loc, "until"), self.duration_s)
+        in_time = self.moments.check_within_duration(until_s, (*loc, "until"), self.duration_s)
         return (from_s, until_s) if in_time else None
 
     def _addresses(self, source: str, dialect: Dialect, loc: Loc) -> tuple[Address, ...]:
@@ -125,7 +129,7 @@ class QuerierReader(Reader):
             address = ip_address(source)
         except ValueError:
             return self._addresses_of(source, dialect, loc)
-        if not dialect.speaks(address):
+        if not dialect.matches_family(address):
             self.mistakes.add(
                 loc,
                 f"{address} is an IPv{address.version} address, so it cannot be the source of "

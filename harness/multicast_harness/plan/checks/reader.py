@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness.plan.resolve.names import Mistakes, Names
-from multicast_harness.plan.resolve.times import Moments
+from multicast_harness.plan.resolve.names import ErrorCollector, Names
+from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.workloads.traffic import Streams
 
@@ -16,8 +16,8 @@ class Reader:
 
     names: Names
     network: PlannedNetwork
-    moments: Moments
-    mistakes: Mistakes
+    moments: TimeResolver
+    mistakes: ErrorCollector
     streams: Streams
     speed: float
     duration_s: float

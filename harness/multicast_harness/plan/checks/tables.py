@@ -21,7 +21,7 @@ class TableReader(Reader):
     def read(self, written: SwitchState, loc: Loc, where: Origin) -> ExpectTables | None:
         """Resolve the expectation. Return None if its switch or time is invalid."""
         at_s = self.moments.at_s(written.at, (*loc, "at"))
-        if at_s is not None and not self.moments.in_time(at_s, (*loc, "at"), self.duration_s):
+        if at_s is not None and not self.moments.check_within_duration(at_s, (*loc, "at"), self.duration_s):
             at_s = None
         name = one_domain(written.switch, self.names, (*loc, "switch"), self.mistakes)
         switch = next((candidate for candidate in self.network.switches if candidate.name == name), None)

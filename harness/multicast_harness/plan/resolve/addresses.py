@@ -112,7 +112,7 @@ class AddressPlan:
         reserved = (self.subnet.network_address, self.subnet.broadcast_address)
         return address in self.subnet and address not in reserved
 
-    def objection(self, device: str, address: IPv4Address) -> str:
+    def describe_invalid_address(self, device: str, address: IPv4Address) -> str:
         """Return the error message for an address that is not a valid host address in the subnet."""
         cannot = f"{device} cannot use the address {address}"
         if address in self.subnet or not _is_host_address(address):

@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.plan.resolve.device_names import domain_name, interface_name
 from multicast_harness.scenario.loader import LoadedVariant
-from multicast_harness.scenario.network import MOST_NODES, Network
+from multicast_harness.scenario.network import MAX_NODES, Network
 from multicast_harness.scenario.source import closest
-from multicast_harness.scenario.switches import MOST_SWITCHES
+from multicast_harness.scenario.switches import MAX_SWITCHES
 from multicast_harness.scenario.values import split_vlan
 
 RESERVED = frozenset({"all", "none", "members", "non-members", "router-ports"})
@@ -22,7 +22,7 @@ RESERVED = frozenset({"all", "none", "members", "non-members", "router-ports"})
 Loc = tuple[str | int, ...]
 
 
-class Mistakes:
+class ErrorCollector:
     """Collects the validation errors of one variant so that they can all be reported at once."""
 
     def __init__(self, variant: LoadedVariant) -> None:
@@ -58,7 +58,7 @@ class Mistakes:
         self._count += 1
         doubts = self._variant.doubts
         made_as = kind if kind in {"stream", "step"} else "device"
-        if doubts is None or not doubts.about_name(made_as, name):
+        if doubts is None or not doubts.affects_name(made_as, name):
             self._found.append(self._variant.where(loc).problem(_unknown(kind, name, known)))
 
     def _may_be_secondary(self, loc: Loc) -> bool:
@@ -127,7 +127,7 @@ class Names:
         return group if group and set(group) <= set(among) else ()
 
     def who(
-        self, who: tuple[str, ...], loc: Loc, mistakes: Mistakes, *, everyone: tuple[str, ...]
+        self, who: tuple[str, ...], loc: Loc, mistakes: ErrorCollector, *, everyone: tuple[str, ...]
     ) -> tuple[str, ...]:
         """Resolve a list of host names, preserving order and removing duplicates.
 
@@ -149,7 +149,7 @@ class Names:
                     chosen[host] = None
         return tuple(chosen)
 
-    def known(self, kind: str, name: str, among: tuple[str, ...], loc: Loc, mistakes: Mistakes) -> bool:
+    def known(self, kind: str, name: str, among: tuple[str, ...], loc: Loc, mistakes: ErrorCollector) -> bool:
         """Return whether ``name`` is in ``among``, and report an error if it is not."""
         if name in among:
             return True
@@ -169,7 +169,7 @@ def _unknown(kind: str, name: str, known: Iterable[str]) -> str:
     return f'unknown {kind} "{name}"{closest(name, names) or listed or "; none are defined" * (not names)}'
 
 
-def read_names(network: Network, mistakes: Mistakes) -> Names:
+def read_names(network: Network, mistakes: ErrorCollector) -> Names:
     """Collect the names of all devices, and report duplicates."""
     vlans: dict[str, tuple[int, ...]] = {}
     several: dict[str, tuple[str, ...]] = {}
@@ -282,19 +282,19 @@ def _name_error(name: str, count: int | None) -> str:
     return ""
 
 
-def _check_device_counts(network: Network, mistakes: Mistakes) -> None:
+def _check_device_counts(network: Network, mistakes: ErrorCollector) -> None:
     """Raise immediately if there are too many devices to plan, because reading them would take too long."""
     nodes = sum(entry.count or 1 for entry in network.nodes.values())
     devices = (*network.switches.values(), *network.bridges.values())
     switches = sum((switch.count or 1) * len(switch.vlans or (None,)) for switch in devices)
-    if nodes > MOST_NODES:
-        mistakes.add(("network", "nodes"), f"too many nodes: got {nodes}, but the maximum is {MOST_NODES}")
-    if switches > MOST_SWITCHES:
+    if nodes > MAX_NODES:
+        mistakes.add(("network", "nodes"), f"too many nodes: got {nodes}, but the maximum is {MAX_NODES}")
+    if switches > MAX_SWITCHES:
         section = "switches" if network.switches else "bridges"
         message = (
             f"too many switches: got {switches} (each VLAN counts as a switch), but the maximum is "
-            f"{MOST_SWITCHES}"
+            f"{MAX_SWITCHES}"
         )
         mistakes.add(("network", section), message)
-    if nodes > MOST_NODES or switches > MOST_SWITCHES:
+    if nodes > MAX_NODES or switches > MAX_SWITCHES:
         mistakes.raise_all()

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 
 
-def reached(start: str, neighbours: Callable[[str], Iterable[str]]) -> Mapping[str, str]:
+def breadth_first_search(start: str, neighbours: Callable[[str], Iterable[str]]) -> Mapping[str, str]:
     """Map every switch reachable from ``start`` to its predecessor on a shortest path, nearest first.
 
     Ties are broken by the order of ``neighbours``. ``start`` is its own predecessor.

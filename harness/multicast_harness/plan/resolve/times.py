@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness.plan.resolve.names import Loc, Mistakes
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc
 from multicast_harness.scenario.fields import Moment
 from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.scenario.timeline import Step
@@ -11,10 +11,10 @@ _DIGITS = 9
 """Sums of times are rounded to this many digits, so that 0.1 s + 0.2 s equals 0.3 s."""
 
 
-class Moments:
+class TimeResolver:
     """The resolved time of each named timeline step."""
 
-    def __init__(self, timeline: tuple[Step, ...], mistakes: Mistakes) -> None:
+    def __init__(self, timeline: tuple[Step, ...], mistakes: ErrorCollector) -> None:
         self._mistakes = mistakes
         self._steps: dict[str, tuple[int, Moment]] = {}
         self._at_s: dict[str, float | None] = {}
@@ -44,7 +44,7 @@ class Moments:
             return None
         return at_s
 
-    def in_time(self, at_s: float, loc: Loc, duration_s: float) -> bool:
+    def check_within_duration(self, at_s: float, loc: Loc, duration_s: float) -> bool:
         """Return whether a time is within the scenario's duration, and report an error if it is not."""
         if at_s > duration_s:
             self._mistakes.add(

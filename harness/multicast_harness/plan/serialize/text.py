@@ -26,7 +26,7 @@ from multicast_harness.net.protocols.snooping_config import (
     TopologyChange,
 )
 from multicast_harness.plan.serialize.keys import to_keys
-from multicast_harness.plan.settings.behaviour import in_port_order, limits_in_words
+from multicast_harness.plan.settings.behaviour import describe_port_groups, describe_rate_limits
 from multicast_harness.plan.types._conditional import without_folder
 from multicast_harness.plan.types.model import (
     Cast,
@@ -47,7 +47,7 @@ _LIMIT_ACTIONS = {
     GroupLimit.SNOOPING_OFF: "then floods all multicast",
     GroupLimit.ALL_TO_PORT: "then forwards all groups to a port that is over its limit",
 }
-SHOWN = 8
+MAX_NAMES_SHOWN = 8
 """The longest list of names that is printed in full. Longer lists show only the first and last name."""
 
 
@@ -267,11 +267,11 @@ def _port_rules(behaviour: SnoopingConfig) -> Iterator[str]:
     if behaviour.no_unregistered_ports:
         yield f"does not flood unregistered groups to {', '.join(sorted(behaviour.no_unregistered_ports))}"
     if behaviour.storm_control:
-        yield f"storm control {limits_in_words(behaviour.storm_control)}"
+        yield f"storm control {describe_rate_limits(behaviour.storm_control)}"
     if behaviour.static_groups:
-        yield f"static groups {in_port_order(behaviour.static_groups)}"
+        yield f"static groups {describe_port_groups(behaviour.static_groups)}"
     if behaviour.refused_groups:
-        yield f"ignores reports for {in_port_order(behaviour.refused_groups)}"
+        yield f"ignores reports for {describe_port_groups(behaviour.refused_groups)}"
 
 
 def _relaying(behaviour: SnoopingConfig) -> Iterator[str]:
@@ -397,7 +397,7 @@ def _tool(tool: PlanTool) -> str:
 
 
 def _format_names(names: tuple[str, ...]) -> str:
-    if len(names) <= SHOWN:
+    if len(names) <= MAX_NAMES_SHOWN:
         return " ".join(names) or "none"
     return f"{names[0]} to {names[-1]} ({len(names)})"
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from multicast_harness.net.protocols.probes.omping_config import TransportMethod
 from multicast_harness.plan.types.tools import PlanTool
-from multicast_harness.plan.workloads.tool_kinds import PLANNED_AS
+from multicast_harness.plan.workloads.tool_kinds import PLAN_CLASSES
 
 COMMON_CLASS = "PlanTool"
 """The class name that this format uses for every tool."""
@@ -33,9 +33,9 @@ def tool_keys(tool: PlanTool) -> dict[str, Any]:
     return common | own | {"tool": tool.program}
 
 
-def with_own_class(found: dict[str, Any]) -> dict[str, Any]:
+def to_specific_tool_record(found: dict[str, Any]) -> dict[str, Any]:
     """Convert a tool stored in this format to a record with the tool's specific class and fields."""
-    kind = {tool_class.program: tool_class for tool_class in PLANNED_AS.values()}[found["tool"]["value"]]
+    kind = {tool_class.program: tool_class for tool_class in PLAN_CLASSES.values()}[found["tool"]["value"]]
     own = {field.name: found[field.name] for field in fields(kind)}
     if "mode" in own:
         own["mode"] = {"is": TransportMethod.__name__, "value": own["mode"]}

@@ -1,8 +1,8 @@
 """Switch configuration: a vendor profile, overridden by the settings in the scenario file.
 
 Settings are cumulative: each change applies to the previous configuration. Omitted settings come from the
-profile, except for querier timers that are derived from timers set in the file (see ``adapted``). Routers
-have no profile, so their queriers default to RFC 9776 section 8.
+profile, except for querier timers that are derived from timers set in the file (see ``update_derived``).
+Routers have no profile, so their queriers default to RFC 9776 section 8.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from multicast_harness.net.protocols.effects import Unregistered
 from multicast_harness.net.protocols.host_config import IgnoredQuery
 from multicast_harness.net.protocols.port_groups import RefusedGroups, StaticGroup
 from multicast_harness.net.protocols.querier_config import QuerierConfig
-from multicast_harness.net.protocols.querier_times import adapted
+from multicast_harness.net.protocols.querier_times import update_derived
 from multicast_harness.net.protocols.snooping_config import (
     FloodUntil,
     GroupLimit,
@@ -31,7 +31,7 @@ from multicast_harness.net.protocols.snooping_config import (
 from multicast_harness.net.protocols.storm_control import PortLimit
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.resolve.addresses import mac_bytes
-from multicast_harness.scenario.profiles import DataPlane, Habits, Profile
+from multicast_harness.scenario.profiles import DataPlane, PlatformQuirks, Profile
 from multicast_harness.scenario.queriers import MldQuerier, Querier, QuerierTimes
 from multicast_harness.scenario.source.duration import text as duration_text
 from multicast_harness.scenario.switches import MldSettings, SwitchSettings
@@ -98,8 +98,8 @@ _PROFILE_FIELDS = (
     *("on_topology_change", "topology_change_queries"),
 )
 """Fields shared by a profile and the state machine's configuration."""
-_MEASURED_QUIRKS: dict[Habits, dict[str, bool]] = {
-    Habits.LINUX_BRIDGE: {
+_MEASURED_QUIRKS: dict[PlatformQuirks, dict[str, bool]] = {
+    PlatformQuirks.LINUX_BRIDGE: {
         "elected_querier_only": True,
         "every_record_joins": True,
         "ignore_older_hosts": True,
@@ -110,7 +110,7 @@ _MEASURED_QUIRKS: dict[Habits, dict[str, bool]] = {
         "mld_needs_alert": True,
         "spared_all_floods": True,
     },
-    Habits.OPEN_VSWITCH: {
+    PlatformQuirks.OPEN_VSWITCH: {
         "every_record_joins": True,
         "ignore_older_hosts": True,
         "no_members_on_router_ports": True,
@@ -118,9 +118,9 @@ _MEASURED_QUIRKS: dict[Habits, dict[str, bool]] = {
         "one_list_of_routers": True,
         "keep_on_link_down": True,
     },
-    Habits.NONE: {},
+    PlatformQuirks.NONE: {},
 }
-"""Measured behaviour of the real switches that their profiles do not cover. See docs/internals/kernel-quirks.md."""
+"""Measured behaviour of native switches beyond their profiles (docs/internals/kernel-quirks.md)."""
 _SHARED_WITH_QUERIER = ("last_member_interval_s", "last_member_count")
 """Switch settings that also apply to the switch's querier."""
 _GROUP_LIMIT_KEYS = {"most_groups", "most_groups_per_port"}
@@ -172,11 +172,11 @@ class NamedPorts:
         if self.no_unregistered_ports is not None:
             yield f"unregistered groups blocked on {', '.join(self.no_unregistered_ports) or 'no ports'}"
         if self.static_groups is not None:
-            yield f"static groups {in_port_order(self.static_groups) or 'none'}"
+            yield f"static groups {describe_port_groups(self.static_groups) or 'none'}"
         if self.refused_groups is not None:
-            yield f"blocked groups {in_port_order(self.refused_groups) or 'none'}"
+            yield f"blocked groups {describe_port_groups(self.refused_groups) or 'none'}"
         if self.storm_control is not None:
-            yield f"storm control {limits_in_words(self.storm_control) or 'off'}"
+            yield f"storm control {describe_rate_limits(self.storm_control) or 'off'}"
 
 
 NO_PORTS = NamedPorts()
@@ -191,7 +191,7 @@ def _restrict_to(names: tuple[str, ...] | None, ports: Collection[str]) -> tuple
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Configured:
+class SwitchConfiguration:
     """A switch's configuration, plus the querier that a "start querier" step would start.
 
     A ``linux_bridge`` couples settings that are independent on other switches. It filters by source if and
@@ -205,16 +205,16 @@ class Configured:
     linux_bridge: bool = False
     fixed: frozenset[str] = frozenset()
 
-    def with_querier(self, on: bool) -> Configured:
+    def with_querier(self, on: bool) -> SwitchConfiguration:
         """Return a copy with the querier started or stopped."""
         return replace(self, behaviour=replace(self.behaviour, querier=self.ready if on else None))
 
-    def in_subnet(self, prefix_length: int) -> Configured:
+    def in_subnet(self, prefix_length: int) -> SwitchConfiguration:
         """Return a copy whose querier uses ``prefix_length`` to recognise addresses in its own subnet."""
         ready = replace(self.ready, prefix_length=prefix_length)
         return replace(self, ready=ready).with_querier(self.behaviour.querier is not None)
 
-    def with_sources(self, on: bool) -> Configured:
+    def with_sources(self, on: bool) -> SwitchConfiguration:
         """Return a copy with source filtering on or off, and a querier version to match."""
         records = self.ready.dialect.records_version
         ready = replace(self.ready, version=records if on else min(self.ready.version, records - 1))
@@ -222,7 +222,9 @@ class Configured:
         return replace(self, behaviour=behaviour, ready=ready).with_querier(behaviour.querier is not None)
 
 
-def as_shipped(profile: Profile, *, mac: str, address: IPv4Address, root: bool = False) -> Configured:
+def factory_defaults(
+    profile: Profile, *, mac: str, address: IPv4Address, root: bool = False
+) -> SwitchConfiguration:
     """Return a switch's factory default configuration. ``root`` is true for the spanning tree root."""
     defaults = profile.querier_defaults
     ready = profile.querier_config(
@@ -240,7 +242,7 @@ def as_shipped(profile: Profile, *, mac: str, address: IPv4Address, root: bool =
         mac=mac_bytes(mac),
         **shipped,
     )
-    return Configured(
+    return SwitchConfiguration(
         behaviour=behaviour,
         ready=ready,
         fixed=profile.fixed,
@@ -248,7 +250,9 @@ def as_shipped(profile: Profile, *, mac: str, address: IPv4Address, root: bool =
     )
 
 
-def changed(configured: Configured, settings: Settings, ports: NamedPorts) -> Configured:
+def apply_settings(
+    configured: SwitchConfiguration, settings: Settings, ports: NamedPorts
+) -> SwitchConfiguration:
     """Return the configuration with ``settings`` applied. ``ports`` holds their resolved port names.
 
     Raises ValueError with a user-facing message if the timers cannot be encoded in a query of that version.
@@ -275,7 +279,7 @@ def changed(configured: Configured, settings: Settings, ports: NamedPorts) -> Co
     if of_querier.get("version", configured.ready.version) > newest:
         of_querier["version"] = _supported_version(of_querier, newest, configured.ready.dialect)
     fixed = configured.fixed | of_querier.keys()
-    ready = adapted(configured.ready, replace(configured.ready, **of_querier), fixed)
+    ready = update_derived(configured.ready, replace(configured.ready, **of_querier), fixed)
     fields["last_member_count"] = ready.last_member_count
     fields["other_querier_interval_s"] = ready.other_querier_interval_s
     if configured.linux_bridge:
@@ -300,7 +304,7 @@ def _supported_version(of_querier: Mapping[str, Any], newest: int, dialect: Dial
     return newest
 
 
-def _new_source_filtering(configured: Configured, settings: Settings) -> bool | None:
+def _new_source_filtering(configured: SwitchConfiguration, settings: Settings) -> bool | None:
     """Return whether a Linux bridge filters by source after these settings, or None if that is unchanged.
 
     ``source_filtering`` also sets the version, unless the same settings specify a version.
@@ -323,7 +327,7 @@ def router_querier(
     """Return a router's querier configuration. Raises ValueError like :func:`changed`."""
     given = {} if isinstance(setting, bool) else _querier_fields(setting)
     plain = QuerierConfig(dialect=dialect, address=address, mac=mac_bytes(mac), prefix_length=prefix_length)
-    return adapted(plain, replace(plain, **given), given.keys())
+    return update_derived(plain, replace(plain, **given), given.keys())
 
 
 def _querier_fields(settings: QuerierTimes) -> dict[str, Any]:
@@ -340,7 +344,7 @@ def _given(settings: Settings | QuerierTimes, names: dict[str, str]) -> dict[str
     return {field: value for field, value in pairs if value is not None}
 
 
-def in_words(settings: Settings, ports: NamedPorts) -> str:
+def describe_settings(settings: Settings, ports: NamedPorts) -> str:
     """Describe a configuration change, e.g. ``querier off, membership interval 60 s``."""
     plain = (*_SWITCH_FIELDS, *_CHOICES, "checks")
     words = [_setting(key, getattr(settings, key)) for key in plain if getattr(settings, key) is not None]
@@ -359,7 +363,7 @@ def in_words(settings: Settings, ports: NamedPorts) -> str:
     return ", ".join(words)
 
 
-def in_port_order(groups: tuple[StaticGroup, ...] | tuple[RefusedGroups, ...]) -> str:
+def describe_port_groups(groups: tuple[StaticGroup, ...] | tuple[RefusedGroups, ...]) -> str:
     """Describe per-port groups, e.g. ``239.1.1.1 on p1 p2, 239.2.0.0 to 239.2.255.255 on p3``."""
     found: dict[str, list[str]] = {}
     for entry in groups:
@@ -367,7 +371,7 @@ def in_port_order(groups: tuple[StaticGroup, ...] | tuple[RefusedGroups, ...]) -
     return ", ".join(f"{named} on {' '.join(ports)}" for named, ports in found.items())
 
 
-def limits_in_words(limits: tuple[PortLimit, ...]) -> str:
+def describe_rate_limits(limits: tuple[PortLimit, ...]) -> str:
     """Describe per-port ingress multicast rate limits, e.g. ``500/s on p1 p2, 100/s on p3``."""
     found: dict[float, list[str]] = {}
     for limit in limits:

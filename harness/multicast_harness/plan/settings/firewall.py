@@ -13,7 +13,7 @@ import re
 import shlex
 from collections.abc import Iterator
 
-from multicast_harness.plan.resolve.names import Loc, Mistakes
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc
 from multicast_harness.plan.types.model import FirewallCommand
 from multicast_harness.scenario.network import Firewall
 
@@ -47,7 +47,7 @@ _TO_ASCII = str.maketrans(_REPLACEMENTS)
 
 
 def read_firewall(
-    written: Firewall | None, loc: Loc, mistakes: Mistakes
+    written: Firewall | None, loc: Loc, mistakes: ErrorCollector
 ) -> tuple[tuple[FirewallCommand, ...], tuple[PlanWarning, ...]]:
     """Return a node's firewall commands in file order, and any warnings. Errors are added to ``mistakes``."""
     commands: list[FirewallCommand] = []
@@ -56,7 +56,7 @@ def read_firewall(
         texts: tuple[str, ...] | None = getattr(written, tool)
         for index, text in enumerate(texts or ()):
             here = (*loc, tool, index)
-            plain, corrected = as_typed(text)
+            plain, corrected = replace_typographic_characters(text)
             warnings.extend((here, note) for note in corrected)
             try:
                 commands.extend(read_rules(tool, plain))
@@ -65,7 +65,7 @@ def read_firewall(
     return tuple(commands), tuple(warnings)
 
 
-def as_typed(text: str) -> tuple[str, tuple[str, ...]]:
+def replace_typographic_characters(text: str) -> tuple[str, tuple[str, ...]]:
     """Replace typographic characters with ASCII. Return the text and a warning for each changed word."""
     warnings: dict[str, None] = {}
 

@@ -23,11 +23,11 @@ _PREFIX_OF_A_LINK = 64
 UNSOLICITED_V2_S = 10.0
 UNSOLICITED_V3_S = 1.0
 """The unsolicited report interval (RFC 2236 section 8.10, RFC 9776 section 8.11)."""
-MOST_SOURCES_OF_A_BRIDGE = 32
+MAX_BRIDGE_SOURCES = 32
 """The maximum number of sources per group and port on a Linux bridge (net/bridge/br_private.h)."""
 
 
-class LearningChance(Enum):
+class LearningCertainty(Enum):
     """Whether a switch must, may or cannot learn a membership."""
 
     CERTAIN = "certain"
@@ -38,7 +38,7 @@ class LearningChance(Enum):
 def queriers_at_start(plan: Plan) -> Iterator[QuerierConfig]:
     """Yield the IGMP and MLD queriers that initially run on switches and hosts."""
     behaviours = (behaviour for switch in plan.switches for behaviour in switch.behaviour.values())
-    yield from (querier for behaviour in behaviours if (querier := behaviour.standing_querier()) is not None)
+    yield from (querier for behaviour in behaviours if (querier := behaviour.effective_querier()) is not None)
     queriers = (querier for host in plan.hosts for querier in host.querier.values())
     yield from (querier.config for querier in queriers if querier.on)
 
@@ -52,10 +52,10 @@ def mld_version(plan: Plan, host: PlanHost) -> int:
 def igmp_querier(switch: PlanSwitch) -> QuerierConfig | None:
     """Return the IGMP querier that initially runs on a switch, or None."""
     behaviour = switch.behaviour.get(Dialect.IGMP)
-    return None if behaviour is None else behaviour.standing_querier()
+    return None if behaviour is None else behaviour.effective_querier()
 
 
-def in_order_of_querying(switches: Iterable[PlanSwitch]) -> list[PlanSwitch]:
+def sort_by_querier_address(switches: Iterable[PlanSwitch]) -> list[PlanSwitch]:
     """Sort switches into the order in which they are started, lowest querier address first.
 
     A Linux bridge does not send queries while it receives them from another querier, so the first one started
@@ -76,7 +76,7 @@ def longest_response_s(plan: Plan) -> float:
     return max(times_s, default=UNSOLICITED_V3_S)
 
 
-def groups_in(plan: Plan) -> int:
+def count_initial_groups(plan: Plan) -> int:
     """Return the maximum number of groups per protocol that a switch can learn before the timeline starts."""
     groups = {stream.group for stream in plan.streams if stream.cast is Cast.MULTICAST}
     groups.update(group for host in plan.hosts for group in host.own_groups)
@@ -84,7 +84,9 @@ def groups_in(plan: Plan) -> int:
     return max(of_ipv6, len(groups) - of_ipv6)
 
 
-def learning(switch: PlanSwitch, host: PlanHost, stream: PlanStream, groups: int) -> LearningChance:
+def learning_certainty(
+    switch: PlanSwitch, host: PlanHost, stream: PlanStream, groups: int
+) -> LearningCertainty:
     """Return whether a switch learns a host's membership from the reports that reach it.
 
     The result is uncertain in these cases:
@@ -97,18 +99,18 @@ def learning(switch: PlanSwitch, host: PlanHost, stream: PlanStream, groups: int
     dialect = Dialect.of(stream.group)
     behaviour = switch.behaviour.get(dialect)
     if behaviour is None or not behaviour.snooping:
-        return LearningChance.CERTAIN
+        return LearningCertainty.CERTAIN
     speaks = host.emulated.get(dialect)
     if speaks is not None and not (speaks.reports and _passes_header_checks(behaviour, speaks)):
-        return LearningChance.NEVER
+        return LearningCertainty.NEVER
     if stream.source_specific and set(stream.senders) <= {host.name}:
-        return LearningChance.NEVER  # the host is the only sender, so it joins no source
+        return LearningCertainty.NEVER  # the host is the only sender, so it joins no source
     own = _port_of(switch, host) if behaviour.refused_groups else ""
     if any(entry.includes(stream.group, own) for entry in behaviour.refused_groups):
-        return LearningChance.NEVER
+        return LearningCertainty.NEVER
     any_source = behaviour.any_source_in_ssm or not source_specific(stream.group)
     if not any_source and not stream.source_specific:
-        return LearningChance.NEVER
+        return LearningCertainty.NEVER
     of_port = behaviour.above_most_groups is not GroupLimit.ALL_TO_PORT
     rooms = (behaviour.most_groups, behaviour.most_groups_per_port if of_port else 0)
     taken = len({entry.group for entry in behaviour.static_groups})
@@ -118,9 +120,9 @@ def learning(switch: PlanSwitch, host: PlanHost, stream: PlanStream, groups: int
         or full
         or _exceeds_source_limit(switch, stream)
         or not any_source
-        or may_speak_too_new(switch, host, stream.group)
+        or may_use_unsupported_version(switch, host, stream.group)
     )
-    return LearningChance.POSSIBLE if doubtful else LearningChance.CERTAIN
+    return LearningCertainty.POSSIBLE if doubtful else LearningCertainty.CERTAIN
 
 
 def _port_of(switch: PlanSwitch, host: PlanHost) -> str:
@@ -128,7 +130,7 @@ def _port_of(switch: PlanSwitch, host: PlanHost) -> str:
     return next((port.name for port in switch.ports if owner_of(port.peer) == host.name), "")
 
 
-def may_speak_too_new(switch: PlanSwitch, host: PlanHost, group: Address) -> bool:
+def may_use_unsupported_version(switch: PlanSwitch, host: PlanHost, group: Address) -> bool:
     """Return whether a host may report in a version that the switch does not support."""
     dialect = Dialect.of(group)
     behaviour, machine = switch.behaviour.get(dialect), host.emulated.get(dialect)
@@ -140,12 +142,12 @@ def may_speak_too_new(switch: PlanSwitch, host: PlanHost, group: Address) -> boo
 def _exceeds_source_limit(switch: PlanSwitch, stream: PlanStream) -> bool:
     """Return whether the stream has more sources than the switch can store for one member."""
     genuine = switch.data_plane is DataPlane.LINUX_BRIDGE
-    return genuine and stream.source_specific and len(stream.senders) > MOST_SOURCES_OF_A_BRIDGE
+    return genuine and stream.source_specific and len(stream.senders) > MAX_BRIDGE_SOURCES
 
 
 def _passes_header_checks(behaviour: SnoopingConfig, host: HostConfig) -> bool:
     """Return whether a host's reports pass the switch's header checks."""
-    read = behaviour.reads(router_alert=host.router_alert)
+    read = behaviour.recognises(router_alert=host.router_alert)
     return read and all(_passes_check(check, host) for check in behaviour.checks)
 
 

@@ -12,32 +12,38 @@ from dataclasses import replace
 
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.addresses6 import link_local
-from multicast_harness.plan.settings.behaviour import NO_ADDRESS, Configured, NamedPorts, as_shipped, changed
+from multicast_harness.plan.settings.behaviour import (
+    NO_ADDRESS,
+    NamedPorts,
+    SwitchConfiguration,
+    apply_settings,
+    factory_defaults,
+)
 from multicast_harness.scenario.profiles import DataPlane, Profile
 from multicast_harness.scenario.switches import MldSettings
 
 MLD_VERSIONS: Mapping[int, int] = {1: 1, 2: 1, 3: 2}
 """Maps each IGMP version to the MLD version with the same messages (RFC 3810 section 1)."""
 _BRIDGE_QUERIER_KEYS = {"address", "version"}
-ONE_SETTING = (DataPlane.LINUX_BRIDGE, DataPlane.OPENVSWITCH)
+SHARED_SETTINGS_PLATFORMS = (DataPlane.LINUX_BRIDGE, DataPlane.OPENVSWITCH)
 """The platforms on which IGMP and MLD share their settings."""
 
 
-def mld_as_shipped(
+def mld_factory_defaults(
     profile: Profile,
-    igmp: Configured,
+    igmp: SwitchConfiguration,
     *,
     mac: str,
     root: bool = False,
     source_filtering: bool | None = None,
-) -> Configured:
+) -> SwitchConfiguration:
     """Return a switch's factory default MLD configuration.
 
     The querier is off and uses the link-local address derived from ``mac``. ``igmp`` is the IGMP
     configuration, which a Linux bridge also uses for MLD. ``source_filtering`` is the value set in the file,
-    if any. For ``root``, see :func:`as_shipped`.
+    if any. For ``root``, see :func:`factory_defaults`.
     """
-    shipped = as_shipped(profile, mac=mac, address=NO_ADDRESS, root=root)
+    shipped = factory_defaults(profile, mac=mac, address=NO_ADDRESS, root=root)
     ready = replace(
         shipped.ready,
         dialect=Dialect.MLD,
@@ -56,10 +62,16 @@ def mld_as_shipped(
         zero_is_querier=False,
     )
     configured = replace(shipped, behaviour=behaviour, ready=ready)
-    return following(igmp, configured, source_filtering) if profile.data_plane in ONE_SETTING else configured
+    return (
+        derive_mld_from_igmp(igmp, configured, source_filtering)
+        if profile.data_plane in SHARED_SETTINGS_PLATFORMS
+        else configured
+    )
 
 
-def following(igmp: Configured, mld: Configured, source_filtering: bool | None = None) -> Configured:
+def derive_mld_from_igmp(
+    igmp: SwitchConfiguration, mld: SwitchConfiguration, source_filtering: bool | None = None
+) -> SwitchConfiguration:
     """Derive the MLD configuration from a changed ``igmp`` on a switch that shares their settings.
 
     The querier keeps the address and version from ``mld``, except that setting ``source_filtering`` changes
@@ -90,13 +102,13 @@ def following(igmp: Configured, mld: Configured, source_filtering: bool | None =
     return after if source_filtering is None else after.with_sources(source_filtering)
 
 
-def mld_changed(
-    configured: Configured,
+def apply_mld_settings(
+    configured: SwitchConfiguration,
     settings: MldSettings,
     ports: NamedPorts,
     *,
     platform: DataPlane,
-) -> Configured:
+) -> SwitchConfiguration:
     """Return the configuration with ``settings`` applied. Raises ValueError with a user-facing message."""
     if platform is DataPlane.OPENVSWITCH:
         raise ValueError(
@@ -104,7 +116,7 @@ def mld_changed(
         )
     if platform is DataPlane.LINUX_BRIDGE:
         return _bridge_changed(configured, settings, ports)
-    after = changed(configured, settings, ports)
+    after = apply_settings(configured, settings, ports)
     if settings.querier and not after.behaviour.snooping:
         raise ValueError(
             'the MLD querier cannot run because MLD snooping is off; add "snooping: on" under "mld"'
@@ -112,7 +124,9 @@ def mld_changed(
     return after
 
 
-def _bridge_changed(configured: Configured, settings: MldSettings, ports: NamedPorts) -> Configured:
+def _bridge_changed(
+    configured: SwitchConfiguration, settings: MldSettings, ports: NamedPorts
+) -> SwitchConfiguration:
     given = settings.model_fields_set
     querier = settings.querier
     foreign = isinstance(querier, bool) or (querier and querier.model_fields_set - _BRIDGE_QUERIER_KEYS)
@@ -122,4 +136,4 @@ def _bridge_changed(configured: Configured, settings: MldSettings, ports: NamedP
             "which accepts only static_groups and the querier's address and version"
         )
     runs = configured.behaviour.querier is not None
-    return changed(configured, settings, ports).with_querier(runs)
+    return apply_settings(configured, settings, ports).with_querier(runs)

@@ -34,7 +34,7 @@ _UNSUPPORTED_KEYS = (
 )
 
 
-def objections(settings: SwitchSettings | MldSettings) -> Iterator[tuple[str, str]]:
+def find_unsupported_settings(settings: SwitchSettings | MldSettings) -> Iterator[tuple[str, str]]:
     """Yield (key, error message) for each setting that Open vSwitch does not support."""
     if settings.querier not in (None, False):
         yield "querier", NO_QUERIER

@@ -5,35 +5,37 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from multicast_harness.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.steps.changes import Change
-from multicast_harness.plan.steps.no_ops import IdleSteps
+from multicast_harness.plan.steps.no_ops import NoOpDetector
 from multicast_harness.plan.topology.aggregates import Aggregates, Member
-from multicast_harness.plan.topology.cables import loop, path
+from multicast_harness.plan.topology.cables import describe_loop, path
 from multicast_harness.plan.topology.links import (
     Cable,
     Impairments,
-    cable_words,
+    describe_link,
     host_cables,
     link_cable,
     physical,
     resolve,
 )
 from multicast_harness.plan.topology.network import PlannedNetwork
-from multicast_harness.plan.topology.vlans import tell_unknown
+from multicast_harness.plan.topology.vlans import report_unknown_switch
 from multicast_harness.plan.types.impairment import Impairment
 from multicast_harness.plan.types.model import ActionKind, End
 from multicast_harness.scenario.links import CableDirection, Impair, Silence
 from multicast_harness.scenario.timeline import Step
 
 
-class CableSteps:
+class LinkSteps:
     """Resolves link steps in chronological order.
 
     Collects validation errors, including loops in a network without a spanning tree.
     """
 
-    def __init__(self, names: Names, network: PlannedNetwork, idle: IdleSteps, mistakes: Mistakes) -> None:
+    def __init__(
+        self, names: Names, network: PlannedNetwork, idle: NoOpDetector, mistakes: ErrorCollector
+    ) -> None:
         self._names = names
         self._network = network
         self._idle = idle
@@ -112,7 +114,7 @@ class CableSteps:
             return None
         member = self._member(names)
         cable = "" if member is None else member.cable
-        words = cable_words(lanes) if member is None else member.name
+        words = describe_link(lanes) if member is None else member.name
         if not self._impairments.impaired(_ends(lanes), cable):
             self._mistakes.add(
                 loc, f"there is nothing to repair: the link {words} has no impairment at that time"
@@ -137,7 +139,7 @@ class CableSteps:
         for lane in lanes:
             self._switch_link(lane, loc, up=up)
         kind = ActionKind.LINK_UP if up else ActionKind.LINK_DOWN
-        text = f"link {cable_words(lanes)} {'up' if up else 'down'}"
+        text = f"link {describe_link(lanes)} {'up' if up else 'down'}"
         return Change(kind=kind, text=text, ends=_ends(lanes))
 
     def _link_of_bond(self, member: Member, loc: Loc, *, up: bool) -> Change | None:
@@ -169,7 +171,9 @@ class CableSteps:
         unknown_names = [name for name in names if name.partition(":")[0] not in devices]
         for name in unknown_names:
             place, device = (*loc, names.index(name)), name.partition(":")[0]
-            tell_unknown(device, self._names, place, self._mistakes, kind="device", others=self._names.hosts)
+            report_unknown_switch(
+                device, self._names, place, self._mistakes, kind="device", others=self._names.hosts
+            )
         if unknown_names:
             return ()
         if len(names) == 1 and ":" not in names[0] and names[0] not in self._names.hosts:
@@ -224,7 +228,7 @@ class CableSteps:
         switches = (loc, tuple(map(chassis_of, ring)))
         if ring and switches not in self._loops:  # report a loop once, not once per VLAN
             self._loops.add(switches)
-            self._mistakes.add(loc, loop(ring))
+            self._mistakes.add(loc, describe_loop(ring))
 
 
 def _find_root(parts: dict[str, str], switch: str) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.settings.behaviour import Configured
+from multicast_harness.plan.settings.behaviour import SwitchConfiguration
 from multicast_harness.plan.types.by_protocol import NEITHER, ByProtocol
 from multicast_harness.plan.types.model import ActionKind, End, Forgery, ImpairedEnd
 
@@ -19,7 +19,7 @@ class Change:
     target: str = ""
     ends: tuple[End, ...] = ()
     impaired: tuple[ImpairedEnd, ...] = ()
-    configured: ByProtocol[Configured] = NEITHER
+    configured: ByProtocol[SwitchConfiguration] = NEITHER
     dialect: Dialect = Dialect.IGMP
     stream: int | None = None
     forgery: Forgery | None = None

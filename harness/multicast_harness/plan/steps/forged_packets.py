@@ -19,8 +19,8 @@ from multicast_harness.net.wire.membership import (
 from multicast_harness.net.wire.mld import ALL_NODES
 from multicast_harness.net.wire.pim import Hello, hello_frame
 from multicast_harness.plan.resolve.addresses import mac_bytes
-from multicast_harness.plan.resolve.names import Loc, Mistakes
-from multicast_harness.plan.resolve.times import Moments
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc
+from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.types.model import Forgery, PlanHost, PlanSwitch
 from multicast_harness.scenario.hosts import (
     Forge,
@@ -33,7 +33,7 @@ from multicast_harness.scenario.hosts import (
 )
 from multicast_harness.scenario.source.duration import text as seconds
 
-MOST_TIMES = 10_000
+MAX_REPETITIONS = 10_000
 """The maximum number of repetitions of a step. Each repetition costs one action and one record."""
 
 
@@ -69,7 +69,7 @@ def macs(hosts: Iterable[PlanHost], switches: Iterable[PlanSwitch]) -> dict[Addr
 
 
 def read_forge(
-    written: Forge, at_s: float, devices: Devices, moments: Moments, loc: Loc, mistakes: Mistakes
+    written: Forge, at_s: float, devices: Devices, moments: TimeResolver, loc: Loc, mistakes: ErrorCollector
 ) -> ForgedStep | None:
     """Resolve a "forge" step. Return None if it is invalid."""
     host = devices.hosts.get(written.node)
@@ -117,7 +117,7 @@ def _check(forgery: Forgery) -> None:
 
 
 def _after_s(
-    written: Forge, at_s: float, moments: Moments, loc: Loc, mistakes: Mistakes
+    written: Forge, at_s: float, moments: TimeResolver, loc: Loc, mistakes: ErrorCollector
 ) -> tuple[float, ...]:
     """Return the send times in seconds after the time of the step, starting with 0."""
     if written.every is None:
@@ -134,9 +134,9 @@ def _after_s(
                 f'"until" ({seconds(until_s)}) must be later than the first packet ({seconds(at_s)})',
             )
             return (0.0,)
-        if times > MOST_TIMES:
+        if times > MAX_REPETITIONS:
             mistakes.add(
-                (*loc, "every"), f"too many repetitions: got {times}, but the maximum is {MOST_TIMES}"
+                (*loc, "every"), f"too many repetitions: got {times}, but the maximum is {MAX_REPETITIONS}"
             )
             return (0.0,)
     return tuple(round(number * written.every, 9) for number in range(times))

@@ -14,7 +14,7 @@ from typing import Any
 
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.device_names import interface_name
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.topology.bonds import PlannedBond
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.types.model import Cast, PlanHost, PlanStream
@@ -32,13 +32,13 @@ A report sent while the link is coming up is lost. Linux also delays the first r
 ticks, which is more than a second at speed 100.
 """
 
-Starting = tuple[float, Loc, Step]
+StartupStep = tuple[float, Loc, Step]
 """A generated step with its time, and the location in the file that it derives from."""
 
 
 def starting_steps(
     written: Network, names: Names, network: PlannedNetwork, streams: tuple[PlanStream, ...]
-) -> Iterator[Starting]:
+) -> Iterator[StartupStep]:
     """Yield the steps that start late devices.
 
     ``network`` and ``streams`` must be planned as if all devices were present from the beginning.
@@ -88,7 +88,7 @@ def _start_locations(written: Network, names: Names) -> dict[str, Loc]:
     return found
 
 
-def asleep(network: PlannedNetwork, names: Names) -> PlannedNetwork:
+def disconnect_late_devices(network: PlannedNetwork, names: Names) -> PlannedNetwork:
     """Return the initial network, in which late devices are disconnected and their queriers are off."""
     if not names.starts:
         return network
@@ -141,7 +141,9 @@ def without_late_members(streams: tuple[PlanStream, ...], names: Names) -> tuple
     )
 
 
-def check_late(scenario: Scenario, tools: tuple[PlanTool, ...], names: Names, mistakes: Mistakes) -> None:
+def check_late(
+    scenario: Scenario, tools: tuple[PlanTool, ...], names: Names, mistakes: ErrorCollector
+) -> None:
     """Validate late devices.
 
     A device must start before the scenario ends, cannot also have ``port: down``, and cannot run a tool

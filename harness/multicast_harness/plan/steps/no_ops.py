@@ -8,12 +8,12 @@ from functools import cached_property
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.names import Loc
 from multicast_harness.plan.settings.firewall import PlanWarning
-from multicast_harness.plan.topology.links import Cable, cable_words, host_cable, link_cable
+from multicast_harness.plan.topology.links import Cable, describe_link, host_cable, link_cable
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.types.model import End
 
 
-class IdleSteps:
+class NoOpDetector:
     """Tracks querier and link steps in chronological order and records those that have no effect."""
 
     def __init__(self, network: PlannedNetwork) -> None:
@@ -62,7 +62,7 @@ class IdleSteps:
         found = tuple(lanes)
         if all(self._plugged.get(frozenset(lane)) is up for lane in found):
             self._found.append(
-                (loc, _no_effect_message(f"the link {cable_words(found)}", "up" if up else "down"))
+                (loc, _no_effect_message(f"the link {describe_link(found)}", "up" if up else "down"))
             )
         self._plugged.update((frozenset(lane), up) for lane in found)
 

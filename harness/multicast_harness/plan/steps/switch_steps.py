@@ -7,13 +7,18 @@ applies from then on.
 from __future__ import annotations
 
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
-from multicast_harness.plan.settings.behaviour import Configured, NamedPorts, changed, in_words
-from multicast_harness.plan.settings.mld import ONE_SETTING, following
-from multicast_harness.plan.settings.open_vswitch import NO_QUERIER, objections
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.settings.behaviour import (
+    NamedPorts,
+    SwitchConfiguration,
+    apply_settings,
+    describe_settings,
+)
+from multicast_harness.plan.settings.mld import SHARED_SETTINGS_PLATFORMS, derive_mld_from_igmp
+from multicast_harness.plan.settings.open_vswitch import NO_QUERIER, find_unsupported_settings
 from multicast_harness.plan.steps.changes import Change
-from multicast_harness.plan.steps.no_ops import IdleSteps
-from multicast_harness.plan.topology.ipv6 import change
+from multicast_harness.plan.steps.no_ops import NoOpDetector
+from multicast_harness.plan.topology.ipv6 import resolve_mld_settings
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.topology.port_names import ports_named_in
 from multicast_harness.plan.topology.vlans import domains
@@ -30,7 +35,9 @@ _QUERIERS = {Dialect.IGMP: ("querier", "querier"), Dialect.MLD: ("MLD querier", 
 class SwitchSteps:
     """Resolves switch and querier steps in chronological order and collects validation errors."""
 
-    def __init__(self, names: Names, network: PlannedNetwork, idle: IdleSteps, mistakes: Mistakes) -> None:
+    def __init__(
+        self, names: Names, network: PlannedNetwork, idle: NoOpDetector, mistakes: ErrorCollector
+    ) -> None:
         self._names = names
         self._network = network
         self._idle = idle
@@ -83,12 +90,16 @@ class SwitchSteps:
             dialect=dialect,
         )
 
-    def _configure(self, name: str, after: Configured, source_filtering: bool | None = None) -> None:
+    def _configure(self, name: str, after: SwitchConfiguration, source_filtering: bool | None = None) -> None:
         """Store a switch's new configuration, and update MLD too if the platform shares the settings."""
         dialect = after.behaviour.dialect
         both = self._configured[name] | {dialect: after}
-        if dialect is Dialect.IGMP and Dialect.MLD in both and self._switch(name).platform in ONE_SETTING:
-            both |= {Dialect.MLD: following(after, both[Dialect.MLD], source_filtering)}
+        if (
+            dialect is Dialect.IGMP
+            and Dialect.MLD in both
+            and self._switch(name).platform in SHARED_SETTINGS_PLATFORMS
+        ):
+            both |= {Dialect.MLD: derive_mld_from_igmp(after, both[Dialect.MLD], source_filtering)}
         self._configured[name] = both
 
     def _switch(self, name: str) -> PlanSwitch:
@@ -123,10 +134,10 @@ class SwitchSteps:
         name = switch.name
         own = named.among({port.name for port in switch.ports})
         if switch.platform is DataPlane.OPENVSWITCH:
-            self._mistakes.add_all(loc, objections(settings))
-        words = [in_words(settings, own)]
+            self._mistakes.add_all(loc, find_unsupported_settings(settings))
+        words = [describe_settings(settings, own)]
         try:
-            after = changed(self._configured[name][Dialect.IGMP], settings, own)
+            after = apply_settings(self._configured[name][Dialect.IGMP], settings, own)
         except ValueError as error:
             self._mistakes.add((*loc, "querier"), str(error))
             return None
@@ -152,7 +163,7 @@ class SwitchSteps:
         before = self._configured[name].get(Dialect.MLD)
         if before is None:
             return "MLD"
-        after = change(
+        after = resolve_mld_settings(
             switch, before, settings, loc, self._names, self._mistakes, complete=complete, among=among
         )
         if after is None:
@@ -172,7 +183,7 @@ class SwitchSteps:
             static_groups=None if settings.static_groups is None else behaviour.static_groups,
             refused_groups=None if settings.refused_groups is None else behaviour.refused_groups,
         )
-        words = in_words(settings, named)
-        if switch.platform in ONE_SETTING:  # these settings do not start the querier
+        words = describe_settings(settings, named)
+        if switch.platform in SHARED_SETTINGS_PLATFORMS:  # these settings do not start the querier
             words = words.replace("querier on", "querier")
         return f"MLD {words}" if words else ""

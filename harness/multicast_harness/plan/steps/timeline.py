@@ -7,18 +7,18 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
-from multicast_harness.plan.resolve.times import Moments
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.settings.firewall import PlanWarning
 from multicast_harness.plan.steps.bond_actions import bond_actions
-from multicast_harness.plan.steps.cable_steps import CableSteps
+from multicast_harness.plan.steps.cable_steps import LinkSteps
 from multicast_harness.plan.steps.changes import Change
 from multicast_harness.plan.steps.forged_packets import Devices, macs, read_forge
-from multicast_harness.plan.steps.late_start import Starting
-from multicast_harness.plan.steps.no_ops import IdleSteps
+from multicast_harness.plan.steps.late_start import StartupStep
+from multicast_harness.plan.steps.no_ops import NoOpDetector
 from multicast_harness.plan.steps.switch_steps import SwitchSteps
 from multicast_harness.plan.steps.tree_actions import TreeActions
-from multicast_harness.plan.topology.links import Cable, flaps
+from multicast_harness.plan.topology.links import Cable, expand_flap
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.topology.vlans import domains
 from multicast_harness.plan.types.model import Action, ActionKind, Cast
@@ -38,9 +38,9 @@ class Timeline:
         names: Names,
         network: PlannedNetwork,
         streams: Streams,
-        moments: Moments,
-        mistakes: Mistakes,
-        starting: tuple[Starting, ...] = (),
+        moments: TimeResolver,
+        mistakes: ErrorCollector,
+        starting: tuple[StartupStep, ...] = (),
     ) -> None:
         """Initialise the timeline. ``starting`` holds the generated steps that start late nodes."""
         self._starting = starting
@@ -51,9 +51,9 @@ class Timeline:
         self._mistakes = mistakes
         self._members = {(name, stream.number) for stream in streams.multicast for name in stream.receivers}
         self._tree = None if network.tree is None else TreeActions(names.domains, network.links, network.tree)
-        self._idle = IdleSteps(network)
+        self._idle = NoOpDetector(network)
         self._switches = SwitchSteps(names, network, self._idle, mistakes)
-        self._cables = CableSteps(names, network, self._idle, mistakes)
+        self._cables = LinkSteps(names, network, self._idle, mistakes)
         self.leavers: set[tuple[str, int]] = set()
         """A (node, stream number) pair for every leave."""
         self.joiners: set[tuple[str, int]] = set()
@@ -62,7 +62,7 @@ class Timeline:
     def read(self, variant: LoadedVariant) -> tuple[Action, ...]:
         """Return all actions sorted by time. Simultaneous steps stay in file order."""
         self._cables.check_loops_at_start()
-        timed: list[Starting] = list(self._starting)
+        timed: list[StartupStep] = list(self._starting)
         end_s = variant.scenario.duration
         for index, step in enumerate(variant.scenario.timeline):
             at_s = self._moments.at_s(step.at, ("timeline", index, "at"))
@@ -71,7 +71,7 @@ class Timeline:
             loc: Loc = ("timeline", index)
             if step.flap is not None and not self._cables.cable(step.flap.link, (*loc, "flap", "link")):
                 continue
-            parts = flaps(step, at_s)
+            parts = expand_flap(step, at_s)
             last_s = parts[-1][0]
             if end_s is not None and last_s > end_s:
                 message = f"{seconds(last_s)} is after the end of the scenario ({seconds(end_s)})"

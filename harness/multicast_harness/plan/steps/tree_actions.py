@@ -6,17 +6,17 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness.plan.topology.links import cable_words, link_cable
+from multicast_harness.plan.topology.links import describe_link, link_cable
 from multicast_harness.plan.topology.spanning_tree import Change, SpanningTree, TreeSettings
 from multicast_harness.plan.types.model import Action, ActionKind, End, PlanLink
 from multicast_harness.scenario.source.duration import text as seconds
 
-BY_TREE = "spanning tree: "
+SPANNING_TREE_PREFIX = "spanning tree: "
 """The prefix of the text of actions that the spanning tree initiates."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Switched:
+class LinkChangeResult:
     """The result of a "link down" or "link up" step.
 
     It consists of the ends that change, a suffix for the step's text, and the actions that follow
@@ -38,11 +38,11 @@ class TreeActions:
         self._cables = tuple(link_cable(link) for link in links)
         self._convergence_time = seconds(settings.change_over_s)
 
-    def switch(self, ends: tuple[End, ...], *, up: bool, at_s: float, line: int) -> Switched:
+    def switch(self, ends: tuple[End, ...], *, up: bool, at_s: float, line: int) -> LinkChangeResult:
         """Bring the links with these ends up or down. Host links do not affect the tree."""
         links = [number for number, cable in enumerate(self._cables) if set(cable) <= set(ends)]
         if not links:
-            return Switched(ends=ends, words="", follows=())
+            return LinkChangeResult(ends=ends, words="", follows=())
         before = set(self._tree.forwarding)
         changes = [
             change for link in links for change in self._tree.switch(link, up=up, at_s=at_s, line=line)
@@ -59,7 +59,7 @@ class TreeActions:
         follows = tuple(
             action for change in changes if change.link not in links for action in self._actions_for(change)
         )
-        return Switched(
+        return LinkChangeResult(
             ends=tuple(end for link in acts for end in self._cables[link]), words=words, follows=follows
         )
 
@@ -74,12 +74,15 @@ class TreeActions:
                 yield Action(
                     at_s=change.at_s,
                     kind=ActionKind.TOPOLOGY_CHANGE,
-                    text=f"{BY_TREE}{switch} is notified of a topology change",
+                    text=f"{SPANNING_TREE_PREFIX}{switch} is notified of a topology change",
                     line=change.line,
                     target=switch,
                 )
             return
         cable = self._cables[change.link]
         kind = ActionKind.LINK_UP if change.forwards else ActionKind.LINK_DOWN
-        text = f"{BY_TREE}{cable_words((cable,))} {'starts forwarding' if change.forwards else 'is blocked'}"
+        text = (
+            f"{SPANNING_TREE_PREFIX}{describe_link((cable,))} "
+            f"{'starts forwarding' if change.forwards else 'is blocked'}"
+        )
         yield Action(at_s=change.at_s, kind=kind, text=text, line=change.line, ends=cable)

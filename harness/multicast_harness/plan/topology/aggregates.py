@@ -17,7 +17,7 @@ from multicast_harness.plan.types.impairment import OneCable
 from multicast_harness.scenario.bonds import Bond, BondMode, LacpRate
 from multicast_harness.scenario.source.duration import text as seconds
 
-LOST_WITHIN_S = {LacpRate.FAST: FAST_TIMEOUT_S, LacpRate.SLOW: SLOW_TIMEOUT_S}
+LACP_TIMEOUTS_S = {LacpRate.FAST: FAST_TIMEOUT_S, LacpRate.SLOW: SLOW_TIMEOUT_S}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -29,7 +29,7 @@ class Aggregate:
     ends: tuple[End, End]
 
 
-def in_words(bond: Bond) -> str:
+def describe_bond(bond: Bond) -> str:
     """Describe a bond, e.g. ``bond of eno1 and eno2 (802.3ad, LACP rate fast, hash layer2)``."""
     lacp = f", LACP rate {bond.lacp_rate}" if bond.mode is BondMode.LACP else ""
     cables = " and ".join(bond.interfaces)
@@ -50,7 +50,7 @@ class Member:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Turn:
+class MemberTransition:
     """A member link becoming active or inactive. ``loc`` is the location of the step that caused it."""
 
     at_s: float
@@ -122,7 +122,7 @@ class Aggregates:
         if down and written.miimon:
             self._schedule(member, at_s + written.miimon, "the link is down", loc, carries=False)
         elif (down or mute) and lacp:
-            after_s = LOST_WITHIN_S[written.lacp_rate]
+            after_s = LACP_TIMEOUTS_S[written.lacp_rate]
             self._schedule(
                 member, at_s + after_s, f"no LACPDU received for {seconds(after_s)}", loc, carries=False
             )
@@ -145,13 +145,13 @@ class Aggregates:
             due_s = min(due_s, before[0])
         self._due[key] = (round(due_s, 9), carries, why, loc)
 
-    def until(self, at_s: float) -> Iterator[Turn]:
+    def until(self, at_s: float) -> Iterator[MemberTransition]:
         """Apply and yield the transitions that are due by ``at_s``, in chronological order."""
         while due := [(pending[0], key) for key, pending in self._due.items() if pending[0] <= at_s]:
             _, (host, cable) = min(due)
             yield from self._apply_transition(self._found[host], cable)
 
-    def _apply_transition(self, aggregate: Aggregate, cable: str) -> Iterator[Turn]:
+    def _apply_transition(self, aggregate: Aggregate, cable: str) -> Iterator[MemberTransition]:
         state = self._states[aggregate.host]
         due_s, carries, why, loc = self._due.pop((aggregate.host, cable))
         if not carries and state.carrying == [cable]:
@@ -162,4 +162,6 @@ class Aggregates:
             if (carries if interface == cable else interface in state.carrying)
         ]
         does = "rejoins the bond" if carries else "is removed from the bond"
-        yield Turn(at_s=due_s, aggregate=aggregate, text=f"{aggregate.host}:{cable} {does}: {why}", loc=loc)
+        yield MemberTransition(
+            at_s=due_s, aggregate=aggregate, text=f"{aggregate.host}:{cable} {does}: {why}", loc=loc
+        )

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 
 from multicast_harness.plan.resolve import addresses
 from multicast_harness.plan.resolve.device_names import bond_name, chassis_of
-from multicast_harness.plan.resolve.names import Mistakes, Names
+from multicast_harness.plan.resolve.names import ErrorCollector, Names
 from multicast_harness.plan.topology.cables import PortRequest, read_end
 from multicast_harness.plan.topology.numbering import Device
 from multicast_harness.plan.topology.vlans import access
@@ -58,7 +58,7 @@ def bond_requests(
     bond: Bond,
     names: Names,
     taken: frozenset[str],
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
 ) -> tuple[PortRequest, ...]:
     """Return the switch port requests for a bond's member links, or an empty tuple on error.
 
@@ -84,7 +84,7 @@ def bond_requests(
         for place, wanted in places[:1]:
             domain = access(place, vlan, names, (loc, (*device.loc, "vlan")), mistakes)
             if domain is not None:
-                peer = device.name if bond.is_one_port and index == 0 else f"{name}:{interface}"
+                peer = device.name if bond.is_aggregate and index == 0 else f"{name}:{interface}"
                 request = PortRequest(
                     switch=chassis_of(place), domain=domain, wanted=wanted, peer=peer, loc=loc
                 )
@@ -94,7 +94,7 @@ def bond_requests(
     return tuple(
         request
         for request in found
-        if not bond.is_one_port or request.wanted is not None or request is found[0]
+        if not bond.is_aggregate or request.wanted is not None or request is found[0]
     )
 
 
@@ -111,7 +111,7 @@ def planned_bond(
     if there is no bond, if the bond is a single switch port, or after an error.
     """
     name = bond_name(device.name)
-    if bond is None or bond.is_one_port or f"{name}:{bond.interfaces[0]}" not in places:
+    if bond is None or bond.is_aggregate or f"{name}:{bond.interfaces[0]}" not in places:
         return None
     ends = [(interface, places[f"{name}:{interface}"]) for interface in bond.interfaces]
     stem = places.get(name)

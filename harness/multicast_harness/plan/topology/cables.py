@@ -9,9 +9,9 @@ from itertools import cycle, pairwise, product
 from typing import assert_never
 
 from multicast_harness.plan.resolve.device_names import chassis_of
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
-from multicast_harness.plan.resolve.reachability import reached
-from multicast_harness.plan.topology.vlans import Lane, lanes, tell_unknown
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.resolve.reachability import breadth_first_search
+from multicast_harness.plan.topology.vlans import VlanLink, report_unknown_switch, resolve_vlan_links
 from multicast_harness.scenario import network as written
 
 Place = tuple[str, int | None]
@@ -42,13 +42,13 @@ class Link:
 
     a: Place
     b: Place
-    lanes: tuple[Lane, ...]
+    lanes: tuple[VlanLink, ...]
     mtu: tuple[int, int] | None
     up: bool
     loc: Loc
 
 
-def read_end(text: str, names: Names, loc: Loc, mistakes: Mistakes) -> tuple[Place, ...]:
+def read_end(text: str, names: Names, loc: Loc, mistakes: ErrorCollector) -> tuple[Place, ...]:
     """Resolve ``sw1``, ``sw1.20``, ``sw1:p7`` or ``sw`` (a counted set of switches) to places.
 
     Return an empty tuple on error.
@@ -58,7 +58,7 @@ def read_end(text: str, names: Names, loc: Loc, mistakes: Mistakes) -> tuple[Pla
     match = _PORT.fullmatch(port)
     if not switches:
         groups = [several for several, made in names.several.items() if set(made) <= set(names.switches)]
-        tell_unknown(name, names, loc, mistakes, others=groups)
+        report_unknown_switch(name, names, loc, mistakes, others=groups)
     elif colon and match is None:
         mistakes.add(
             loc, f'"{text}" is not a valid port; the ports of {name} are named {name}:p1, {name}:p2 and so on'
@@ -74,7 +74,7 @@ def read_end(text: str, names: Names, loc: Loc, mistakes: Mistakes) -> tuple[Pla
     return ()
 
 
-def number_ports(requests: tuple[PortRequest, ...], mistakes: Mistakes) -> tuple[int, ...]:
+def number_ports(requests: tuple[PortRequest, ...], mistakes: ErrorCollector) -> tuple[int, ...]:
     """Assign each request the port number it specifies, or else the lowest free number on its switch."""
     holders: dict[tuple[str, int], PortRequest] = {}
     for request in requests:
@@ -102,11 +102,14 @@ def number_ports(requests: tuple[PortRequest, ...], mistakes: Mistakes) -> tuple
     return tuple(numbers)
 
 
-def read_links(links: written.Links, names: Names, mistakes: Mistakes) -> tuple[Link, ...]:
+def read_links(links: written.Links, names: Names, mistakes: ErrorCollector) -> tuple[Link, ...]:
     """Resolve the links between switches."""
     loc: Loc = ("network", "links")
     if isinstance(links, written.Layout):
-        made = (((a, b), lanes((a, b), None, None, names, loc, mistakes)) for a, b in _laid_out(links, names))
+        made = (
+            ((a, b), resolve_vlan_links((a, b), None, None, names, loc, mistakes))
+            for a, b in _laid_out(links, names)
+        )
         return tuple(
             Link(a=(a, None), b=(b, None), lanes=carried, mtu=None, up=True, loc=loc)
             for (a, b), carried in made
@@ -136,7 +139,7 @@ def _laid_out(layout: written.Layout, names: Names) -> Iterator[tuple[str, str]]
 
 
 def _read_link(
-    link: written.Link | tuple[str, ...], names: Names, loc: Loc, mistakes: Mistakes
+    link: written.Link | tuple[str, ...], names: Names, loc: Loc, mistakes: ErrorCollector
 ) -> Link | None:
     full = link if isinstance(link, written.Link) else None
     pair = link.between if isinstance(link, written.Link) else link
@@ -156,7 +159,7 @@ def _read_link(
         mistakes.add(loc, f"{ends[0][0]} is linked to itself")
         return None
     full = full or written.Link(between=pair)
-    carried = lanes((ends[0][0], ends[1][0]), full.vlan, full.vlans, names, loc, mistakes)
+    carried = resolve_vlan_links((ends[0][0], ends[1][0]), full.vlan, full.vlans, names, loc, mistakes)
     if not carried:
         return None
     a, b = ((chassis_of(name), wanted) for name, wanted in ends)
@@ -169,7 +172,7 @@ def path(cables: Iterable[tuple[str, str]], start: str, goal: str) -> tuple[str,
     for a, b in cables:
         neighbours.setdefault(a, []).append(b)
         neighbours.setdefault(b, []).append(a)
-    before = reached(start, lambda switch: neighbours.get(switch, ()))
+    before = breadth_first_search(start, lambda switch: neighbours.get(switch, ()))
     if goal not in before:
         return ()
     found = [goal]
@@ -178,7 +181,7 @@ def path(cables: Iterable[tuple[str, str]], start: str, goal: str) -> tuple[str,
     return tuple(reversed(found))
 
 
-def loop(ring: tuple[str, ...]) -> str:
+def describe_loop(ring: tuple[str, ...]) -> str:
     """Return the error message for switches that form a loop."""
     if len(ring) == 2:
         return (

@@ -18,7 +18,7 @@ _ETH0 = "eth0"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Attached:
+class NodeInterface:
     """A node interface as specified in the file.
 
     ``entry`` is the node's entry, rewritten as if this were its only interface. ``index`` is the node's
@@ -33,21 +33,21 @@ class Attached:
     node: str = ""
 
 
-def attached(network: Network, names: Names) -> tuple[Attached, ...]:
+def list_node_interfaces(network: Network, names: Names) -> tuple[NodeInterface, ...]:
     """Return all node interfaces, starting with those that share their node's name."""
-    first: list[Attached] = []
-    others: list[Attached] = []
+    first: list[NodeInterface] = []
+    others: list[NodeInterface] = []
     for written, nodes in network.nodes.items():
         loc: Loc = ("network", "nodes", written)
         for index, name in enumerate(names.several.get(written, (written,))):
             if nodes.nics is None:
-                first.append(Attached(name=name, entry=nodes, loc=loc, index=index))
+                first.append(NodeInterface(name=name, entry=nodes, loc=loc, index=index))
                 continue
             for nic, plugged in nodes.nics.items():
                 own = {key: getattr(plugged, key) for key in (*Plugged.model_fields, "on")}
                 is_default = nic == nodes.default_nic
                 without = {} if is_default else {"querier": None, "mld_querier": None}
-                interface = Attached(
+                interface = NodeInterface(
                     name=name if is_default else interface_name(name, nic),
                     entry=nodes.model_copy(update={"nics": None, **own, **without}),
                     loc=(*loc, "nics", nic),

@@ -11,17 +11,17 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv6Address
 
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.wire.ipv6 import SMALLEST_MTU
+from multicast_harness.net.wire.ipv6 import MIN_MTU
 from multicast_harness.plan.resolve.addresses6 import link_local, node6, router6, usable6
 from multicast_harness.plan.resolve.device_names import domain_name
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
-from multicast_harness.plan.settings.behaviour import Configured, router_querier
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.settings.behaviour import SwitchConfiguration, router_querier
 from multicast_harness.plan.settings.emulated_hosts import emulated_mld
-from multicast_harness.plan.settings.mld import mld_as_shipped, mld_changed
-from multicast_harness.plan.topology.interfaces import attached
+from multicast_harness.plan.settings.mld import apply_mld_settings, mld_factory_defaults
+from multicast_harness.plan.topology.interfaces import list_node_interfaces
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.topology.port_names import ports_named_in
-from multicast_harness.plan.topology.routers import attached_routers
+from multicast_harness.plan.topology.routers import list_router_interfaces
 from multicast_harness.plan.topology.vlans import settings_of
 from multicast_harness.plan.types.model import HostQuerier, PeerKind, PlanHost, PlanSwitch
 from multicast_harness.scenario.expectations import Expectation, Queries, RouterState, SwitchState
@@ -42,7 +42,9 @@ def has_ipv6(scenario: Scenario) -> bool:
         or any(_sets_mld(switch) for switch in (*network.switches.values(), *network.bridges.values()))
         or any(vxlan.group.version == 6 for vxlan in network.vxlans.values())
         or any(_node_uses_ipv6(nodes) for nodes in network.nodes.values())
-        or any(router.entry.address6 or router.entry.mld_querier for router in attached_routers(network))
+        or any(
+            router.entry.address6 or router.entry.mld_querier for router in list_router_interfaces(network)
+        )
         or any(_step_uses_mld(step) for step in scenario.timeline)
         or any(_expectation_uses_mld(expectation) for expectation in scenario.expect)
     )
@@ -80,7 +82,7 @@ def with_ipv6(
     planned: PlannedNetwork,
     network: Network,
     names: Names,
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
     own: Mapping[str, Profile],
 ) -> PlannedNetwork:
     """Add IPv6 to a planned network. Errors are collected, and the affected parts are left without IPv6."""
@@ -117,31 +119,33 @@ class _HostEntry:
 def _host_entries(network: Network, names: Names) -> dict[str, _HostEntry]:
     found = {
         interface.name: _HostEntry(entry=interface.entry, loc=interface.loc, index=interface.index)
-        for interface in attached(network, names)
+        for interface in list_node_interfaces(network, names)
     }
-    for router in attached_routers(network):
+    for router in list_router_interfaces(network):
         found[router.name] = _HostEntry(entry=router.entry, loc=router.loc, index=0)
     return found
 
 
-def _check_mtus(hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: Mistakes) -> None:
+def _check_mtus(
+    hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: ErrorCollector
+) -> None:
     """Check that every host's MTU is large enough for IPv6, which is enabled on all hosts."""
     written = _host_entries(network, names)
     small: dict[Loc, str] = {}
     for host in hosts:
-        if host.mtu < SMALLEST_MTU:
+        if host.mtu < MIN_MTU:
             own = written[host.name]
             small.setdefault(("network", "mtu") if own.entry.mtu is None else (*own.loc, "mtu"), host.name)
     for loc, name in small.items():
         mistakes.add(
             loc,
             f"the MTU of {name} is too small for IPv6, which this scenario uses; set it to at least "
-            f"{SMALLEST_MTU}",
+            f"{MIN_MTU}",
         )
 
 
 def _hosts(
-    hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: Mistakes
+    hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: ErrorCollector
 ) -> Iterable[PlanHost]:
     written = _host_entries(network, names)
     for host in hosts:
@@ -163,7 +167,7 @@ def _hosts(
 
 
 def _with_querier(
-    host: PlanHost, setting: MldQuerier | bool | None, loc: Loc, mistakes: Mistakes
+    host: PlanHost, setting: MldQuerier | bool | None, loc: Loc, mistakes: ErrorCollector
 ) -> PlanHost:
     """Return the host with its MLD querier added, if it has one."""
     if setting is None:
@@ -183,7 +187,9 @@ def _offset_address(address: IPv6Address, steps: int) -> IPv6Address:
     return IPv6Address(min(int(address) + steps, 2**128 - 1))
 
 
-def _check_addresses(hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: Mistakes) -> None:
+def _check_addresses(
+    hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: ErrorCollector
+) -> None:
     """Check that the addresses are unique and inside the subnet."""
     written = _host_entries(network, names)
     holders: dict[IPv6Address, str] = {}
@@ -214,15 +220,15 @@ def _switches(
     planned: PlannedNetwork,
     network: Network,
     names: Names,
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
     own: Mapping[str, Profile],
-) -> Iterable[tuple[str, Configured]]:
+) -> Iterable[tuple[str, SwitchConfiguration]]:
     layers = _settings(network, names)
     for switch in planned.switches:
         profile = own[switch.profile] if is_file(switch.profile) else load(switch.profile)
         written = layers.get(switch.name, ())
         filtering = [layer.source_filtering for layer, _ in written if layer.source_filtering is not None]
-        configured: Configured | None = mld_as_shipped(
+        configured: SwitchConfiguration | None = mld_factory_defaults(
             profile,
             planned.configured[switch.name][Dialect.IGMP],
             mac=switch.mac,
@@ -234,7 +240,7 @@ def _switches(
             if configured is not None and settings.mld is not None:
                 among = (switch,) if loc[-2] == "vlans" else chassis
                 place = (*loc, "mld")
-                configured = change(
+                configured = resolve_mld_settings(
                     *(switch, configured, settings.mld, place, names, mistakes),
                     complete=planned.complete,
                     among=among,
@@ -257,17 +263,17 @@ def _settings(network: Network, names: Names) -> dict[str, tuple[tuple[SwitchSet
     return found
 
 
-def change(
+def resolve_mld_settings(
     switch: PlanSwitch,
-    configured: Configured,
+    configured: SwitchConfiguration,
     settings: MldSettings,
     loc: Loc,
     names: Names,
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
     *,
     complete: bool,
     among: tuple[PlanSwitch, ...],
-) -> Configured | None:
+) -> SwitchConfiguration | None:
     """Apply the MLD settings at ``loc`` and return the new configuration, or None on error.
 
     ``among`` holds all VLANs that the settings apply to, and the settings may name ports in any of them.
@@ -285,7 +291,7 @@ def change(
     )
     try:
         own = named.among({port.name for port in switch.ports})
-        changed = mld_changed(configured, settings, own, platform=switch.platform)
+        changed = apply_mld_settings(configured, settings, own, platform=switch.platform)
     except ValueError as error:
         mistakes.add(loc, str(error))
         return None

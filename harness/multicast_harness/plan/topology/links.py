@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness.plan.resolve.device_names import chassis_of, interface_name, owner_of
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.topology.aggregates import Aggregates
 from multicast_harness.plan.topology.bonds import PlannedBond
 from multicast_harness.plan.types.impairment import QUEUE_BYTES, FrameKind, Impairment
@@ -63,7 +63,7 @@ def physical(lane: Cable) -> Cable:
     return here, there
 
 
-def cable_words(lanes: Sequence[Cable]) -> str:
+def describe_link(lanes: Sequence[Cable]) -> str:
     """Describe a link, e.g. ``n1 - sw1:p1``. A trunk with several VLANs is described by its chassis."""
     cable = lanes[0] if len(lanes) == 1 else physical(lanes[0])
     return " - ".join(end.device if end.port == "eth0" else f"{end.device}:{end.port}" for end in cable)
@@ -78,7 +78,7 @@ def impaired_at_start(
     hosts: Sequence[PlanHost],
     links: Sequence[tuple[PlanLink, Loc]],
     bonds: Sequence[PlannedBond],
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
 ) -> tuple[ImpairedEnd, ...]:
     """Return the initial impairments for each sending end. Errors are added to ``mistakes``."""
     found = _ImpairmentCollector(names, mistakes)
@@ -112,7 +112,7 @@ def _host_impairments(network: Network) -> Iterator[tuple[Loc, str, written.Cabl
 class _ImpairmentCollector:
     """Collects impairments by link end."""
 
-    def __init__(self, names: Names, mistakes: Mistakes) -> None:
+    def __init__(self, names: Names, mistakes: ErrorCollector) -> None:
         self._names = names
         self._mistakes = mistakes
         self._ends: dict[End, list[Impairment]] = {}
@@ -273,7 +273,7 @@ class Impairments:
                 yield replace(active.impairment, cable=share)
 
 
-def flaps(step: Step, at_s: float) -> tuple[tuple[float, Step], ...]:
+def expand_flap(step: Step, at_s: float) -> tuple[tuple[float, Step], ...]:
     """Expand a flap into timed link-down and link-up steps. Any other step is returned unchanged."""
     flap = step.flap
     if flap is None:

@@ -10,17 +10,22 @@ from dataclasses import dataclass, replace
 
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.device_names import chassis_of
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
-from multicast_harness.plan.settings.behaviour import Configured, as_shipped, changed, router_querier
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.settings.behaviour import (
+    SwitchConfiguration,
+    apply_settings,
+    factory_defaults,
+    router_querier,
+)
 from multicast_harness.plan.settings.emulated_hosts import emulated
 from multicast_harness.plan.settings.firewall import PlanWarning, read_firewall
-from multicast_harness.plan.settings.open_vswitch import objections
-from multicast_harness.plan.topology.aggregates import Aggregate, in_words
+from multicast_harness.plan.settings.open_vswitch import find_unsupported_settings
+from multicast_harness.plan.topology.aggregates import Aggregate, describe_bond
 from multicast_harness.plan.topology.bonds import PlannedBond
 from multicast_harness.plan.topology.links import host_cable, impaired_at_start, link_cable
 from multicast_harness.plan.topology.numbering import Device, NumberedDevices, number_devices
 from multicast_harness.plan.topology.port_names import ports_named_in
-from multicast_harness.plan.topology.ports import Place, lay_cables, ports_of_switches
+from multicast_harness.plan.topology.ports import Place, assign_ports, ports_of_switches
 from multicast_harness.plan.topology.routers import plan_routes
 from multicast_harness.plan.topology.spanning_tree import TreeSettings, tree
 from multicast_harness.plan.topology.vlans import settings_of
@@ -65,27 +70,27 @@ class PlannedNetwork:
     """Bonds that appear as a single switch port."""
     impaired: tuple[ImpairedEnd, ...]
     tree: TreeSettings | None
-    configured: dict[str, ByProtocol[Configured]]
+    configured: dict[str, ByProtocol[SwitchConfiguration]]
     warnings: tuple[PlanWarning, ...]
     complete: bool
 
 
 def plan_network(
-    network: Network, names: Names, mistakes: Mistakes, own: Mapping[str, Profile]
+    network: Network, names: Names, mistakes: ErrorCollector, own: Mapping[str, Profile]
 ) -> PlannedNetwork:
     """Resolve a network, collecting errors and omitting the devices that have them.
 
     ``own`` holds the user's custom profiles, keyed by the value that refers to them in the scenario.
     """
     devices = number_devices(network, names, mistakes)
-    places, links, bonds = lay_cables(network, names, devices, mistakes)
+    places, links, bonds = assign_ports(network, names, devices, mistakes)
     firewalls, warnings = _firewalls(network, mistakes)
     hosts = _hosts(network, devices, places, firewalls, mistakes)
     settings = _tree(network, names, mistakes)
     switches = tuple(device for device, _ in devices.switches)
     links = _blocked(tuple(switch.name for switch in switches), links, settings)
     planned: list[PlanSwitch] = []
-    configured: dict[str, ByProtocol[Configured]] = {}
+    configured: dict[str, ByProtocol[SwitchConfiguration]] = {}
     ports_of = ports_of_switches(devices, hosts, links, bonds)
     for device, written in devices.switches:
         ports = ports_of[device.name]
@@ -125,12 +130,12 @@ def _aggregates(
     bonds = {device.name: written.bond for device, written in devices.nodes if written.bond is not None}
     for host in hosts if bonds else ():
         bond = bonds.get(host.name)
-        if bond is not None and bond.is_one_port:
+        if bond is not None and bond.is_aggregate:
             yield Aggregate(host=host.name, written=bond, ends=host_cable(host))
     bridges = {device.name: switch.bond for device, switch in devices.switches if switch.bond is not None}
     for link, _ in links if bridges else ():
         bond = bridges.get(link.a[0])
-        if bond is not None and bond.is_one_port:
+        if bond is not None and bond.is_aggregate:
             yield Aggregate(host=link.a[0], written=bond, ends=link_cable(link))
 
 
@@ -152,7 +157,7 @@ def _hosts(
     devices: NumberedDevices,
     places: Mapping[str, Place],
     firewalls: Mapping[Loc, tuple[FirewallCommand, ...]],
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
 ) -> tuple[PlanHost, ...]:
     hosts: list[PlanHost] = []
     for device, written in devices.nodes:
@@ -179,7 +184,7 @@ def _hosts(
 
 
 def _with_querier(
-    host: PlanHost, setting: Querier | bool | None, device: Device, network: Network, mistakes: Mistakes
+    host: PlanHost, setting: Querier | bool | None, device: Device, network: Network, mistakes: ErrorCollector
 ) -> tuple[PlanHost, ...]:
     """Return the host with its querier added, if it has one. Return an empty tuple on error."""
     if setting is None:
@@ -195,7 +200,7 @@ def _with_querier(
 
 
 def _firewalls(
-    network: Network, mistakes: Mistakes
+    network: Network, mistakes: ErrorCollector
 ) -> tuple[dict[Loc, tuple[FirewallCommand, ...]], tuple[PlanWarning, ...]]:
     """Return the firewall of each node entry, keyed by location, and warnings about corrected text."""
     firewalls: dict[Loc, tuple[FirewallCommand, ...]] = {}
@@ -221,14 +226,14 @@ def _host(device: Device, written: Nodes | Router, place: Place, kind: PeerKind)
         up=written.port == "up",
         interface=device.interface,
         node=device.node,
-        bond="" if bond is None or not bond.is_one_port else in_words(bond),
+        bond="" if bond is None or not bond.is_aggregate else describe_bond(bond),
     )
 
 
 # --- the spanning tree -------------------------------------------------------------------------------------
 
 
-def _tree(network: Network, names: Names, mistakes: Mistakes) -> TreeSettings | None:
+def _tree(network: Network, names: Names, mistakes: ErrorCollector) -> TreeSettings | None:
     """Return the spanning tree settings, or None if the network has no spanning tree."""
     written = network.spanning_tree
     if not written or not names.switches:
@@ -259,7 +264,9 @@ def _blocked(
 # --- switches ----------------------------------------------------------------------------------------------
 
 
-def _profile(device: Device, name: str, own: Mapping[str, Profile], mistakes: Mistakes) -> Profile | None:
+def _profile(
+    device: Device, name: str, own: Mapping[str, Profile], mistakes: ErrorCollector
+) -> Profile | None:
     """Return a built-in or custom profile. Errors in a custom profile were reported when it was read."""
     if is_file(name) and name not in own:
         mistakes.add_reported()
@@ -282,11 +289,11 @@ def _configured(
     written: Switch,
     ports: tuple[Port, ...],
     chassis: tuple[Port, ...],
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
     names: Names,
-) -> Configured | None:
+) -> SwitchConfiguration | None:
     """Return a broadcast domain's initial configuration. ``chassis`` holds the ports of all VLANs."""
-    begins = as_shipped(profile, mac=device.mac, address=device.address, root=device.root)
+    begins = factory_defaults(profile, mac=device.mac, address=device.address, root=device.root)
     for settings, loc in settings_of(written, device.vlan, device.loc):
         own = device.name if loc != device.loc else chassis_of(device.name)
         named = ports_named_in(
@@ -299,9 +306,9 @@ def _configured(
             complete=len(mistakes) == 0,
         )
         if profile.data_plane is DataPlane.OPENVSWITCH:
-            mistakes.add_all(loc, objections(settings))
+            mistakes.add_all(loc, find_unsupported_settings(settings))
         try:
-            begins = changed(begins, settings, named.among({port.name for port in ports}))
+            begins = apply_settings(begins, settings, named.among({port.name for port in ports}))
         except ValueError as error:
             mistakes.add((*loc, "querier"), str(error))
             return None
@@ -312,7 +319,7 @@ def _switch(
     device: Device,
     profile: Profile,
     written: Switch,
-    begins: ByProtocol[Configured],
+    begins: ByProtocol[SwitchConfiguration],
     ports: tuple[Port, ...],
 ) -> PlanSwitch:
     return PlanSwitch(

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from multicast_harness.net.wire.membership import Address
-from multicast_harness.plan.resolve.reachability import reached
+from multicast_harness.plan.resolve.reachability import breadth_first_search
 from multicast_harness.plan.types.devices import PlanHost, PlanLink, PlanSwitch
 
 
@@ -74,7 +74,9 @@ def _networks(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, s
     found: dict[str, str] = {}
     for switch in switches:
         if switch not in found:
-            found.update(dict.fromkeys(reached(switch, lambda name: joined.get(name, ())), switch))
+            found.update(
+                dict.fromkeys(breadth_first_search(switch, lambda name: joined.get(name, ())), switch)
+            )
     return found
 
 
@@ -124,7 +126,7 @@ class Routes:
             return
         known: set[Address] = set()
         for host in own:
-            network = reached(host.switch, lambda switch: self._joined[switch])
+            network = breadth_first_search(host.switch, lambda switch: self._joined[switch])
             for address in self._addresses(network):
                 if address not in known:
                     known.add(address)

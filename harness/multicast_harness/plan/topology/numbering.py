@@ -9,9 +9,9 @@ from ipaddress import IPv4Address
 from multicast_harness.plan.resolve import addresses
 from multicast_harness.plan.resolve.addresses import AddressPlan
 from multicast_harness.plan.resolve.device_names import domain_name
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
-from multicast_harness.plan.topology.interfaces import attached
-from multicast_harness.plan.topology.routers import attached_routers
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.topology.interfaces import list_node_interfaces
+from multicast_harness.plan.topology.routers import list_router_interfaces
 from multicast_harness.plan.topology.vlans import written_address
 from multicast_harness.scenario.network import Network, Nodes, Router
 from multicast_harness.scenario.switches import Switch
@@ -33,7 +33,7 @@ class Device:
     """Whether a switch is the root of the spanning tree."""
     interface: str = "eth0"
     node: str = ""
-    """The owning node, if this is an additional interface of a multihomed node. See ``Attached``."""
+    """The owning node, if this is an additional interface of a multihomed node. See ``NodeInterface``."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -46,7 +46,7 @@ class NumberedDevices:
     routers: tuple[tuple[Device, Router], ...]
 
 
-def number_devices(network: Network, names: Names, mistakes: Mistakes) -> NumberedDevices:
+def number_devices(network: Network, names: Names, mistakes: ErrorCollector) -> NumberedDevices:
     """Number the devices in file order and validate their addresses."""
     room = AddressPlan(
         subnet=network.subnet,
@@ -105,7 +105,7 @@ def _switches(network: Network, room: AddressPlan) -> tuple[tuple[Device, Switch
 
 def _nodes(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[Device, Nodes], ...]:
     found: list[tuple[Device, Nodes]] = []
-    for number, interface in enumerate(attached(network, names), start=1):
+    for number, interface in enumerate(list_node_interfaces(network, names), start=1):
         written = interface.entry.address
         device = Device(
             name=interface.name,
@@ -136,18 +136,18 @@ def _routers(network: Network, room: AddressPlan) -> tuple[tuple[Device, Router]
             ),
             interface.entry,
         )
-        for number, interface in enumerate(attached_routers(network), start=1)
+        for number, interface in enumerate(list_router_interfaces(network), start=1)
     )
 
 
-def _check_addresses(devices: Iterable[Device], room: AddressPlan, mistakes: Mistakes) -> None:
+def _check_addresses(devices: Iterable[Device], room: AddressPlan, mistakes: ErrorCollector) -> None:
     """Check that the addresses are unique and inside the subnet."""
     holders: dict[IPv4Address, str] = {}
     for device in devices:
         vlan = () if device.vlan is None else ("vlans", str(device.vlan))
         loc = (*device.loc, *vlan, "address")
         if not room.usable(device.address):
-            mistakes.add(loc, room.objection(device.name, device.address))
+            mistakes.add(loc, room.describe_invalid_address(device.name, device.address))
         elif device.address in holders:
             mistakes.add(
                 loc, f"{holders[device.address]} and {device.name} have the same address, {device.address}"

@@ -8,7 +8,7 @@ from multicast_harness.net.protocols.dialect import Dialect, never_pruned
 from multicast_harness.net.protocols.port_groups import RefusedGroups, StaticGroup
 from multicast_harness.net.protocols.storm_control import PortLimit
 from multicast_harness.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness.plan.resolve.names import Loc, Mistakes
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc
 from multicast_harness.plan.settings.behaviour import NamedPorts, Settings
 from multicast_harness.plan.types.devices import Port
 from multicast_harness.scenario.group_ranges import bounds
@@ -28,7 +28,7 @@ def ports_named_in(
     ports: tuple[Port, ...],
     settings: Settings,
     loc: Loc,
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
     *,
     several: Mapping[str, tuple[str, ...]],
     complete: bool,
@@ -77,7 +77,7 @@ def ports_named_in(
     )
 
 
-def _check_groups(groups: Iterable[str], settings: Settings, loc: Loc, mistakes: Mistakes) -> None:
+def _check_groups(groups: Iterable[str], settings: Settings, loc: Loc, mistakes: ErrorCollector) -> None:
     """Check that each group matches the protocol of the settings and can have members."""
     dialect = Dialect.MLD if isinstance(settings, MldSettings) else Dialect.IGMP
     for text in groups:
@@ -98,7 +98,7 @@ def named_ports(
     ports: tuple[Port, ...],
     written: tuple[str, ...] | None,
     loc: Loc,
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
     *,
     several: Mapping[str, tuple[str, ...]],
     complete: bool,

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from multicast_harness.plan.resolve import addresses
 from multicast_harness.plan.resolve.device_names import bond_name, chassis_of
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.topology.bonds import HOST_PORT, PlannedBond, bond_requests, planned_bond
 from multicast_harness.plan.topology.cables import Link, PortRequest, number_ports, read_end, read_links
 from multicast_harness.plan.topology.numbering import Device, NumberedDevices
@@ -22,8 +22,8 @@ Place = tuple[str, str]
 """A switch or one of its VLANs, and a port name."""
 
 
-def lay_cables(
-    network: Network, names: Names, devices: NumberedDevices, mistakes: Mistakes
+def assign_ports(
+    network: Network, names: Names, devices: NumberedDevices, mistakes: ErrorCollector
 ) -> tuple[dict[str, Place], tuple[tuple[PlanLink, Loc], ...], tuple[PlannedBond, ...]]:
     """Return the switch port of each host by name, the links between switches, and the bonds."""
     requests, links = _requests(network, names, devices, mistakes)
@@ -60,7 +60,7 @@ def ports_of_switches(
 
 
 def _requests(
-    network: Network, names: Names, devices: NumberedDevices, mistakes: Mistakes
+    network: Network, names: Names, devices: NumberedDevices, mistakes: ErrorCollector
 ) -> tuple[tuple[PortRequest, ...], tuple[Link, ...]]:
     """Return the port requests (one per host, then two per link) and the links."""
     requests: list[PortRequest] = []
@@ -105,7 +105,7 @@ def _requests(
 
 
 def _bridge_bond_requests(
-    devices: NumberedDevices, names: Names, links: tuple[Link, ...], mistakes: Mistakes
+    devices: NumberedDevices, names: Names, links: tuple[Link, ...], mistakes: ErrorCollector
 ) -> tuple[tuple[PortRequest, ...], tuple[Link, ...]]:
     """Return the port requests for bridges' bonds, and the bonds that both ends treat as a single link."""
     bonds = [(device, switch.bond) for device, switch in devices.switches if switch.bond is not None]
@@ -123,7 +123,7 @@ def _bridge_bond_requests(
     as_links: list[Link] = []
     for device, bond in bonds:
         cables = bond_requests(device, None, bond, names, taken, mistakes)
-        if bond.is_one_port:
+        if bond.is_aggregate:
             as_links += [_as_link(device, request) for request in cables[:1]]
         elif cables:
             requests += (*cables, _to_bond(device))
@@ -149,7 +149,11 @@ def _as_link(bridge: Device, end: PortRequest) -> Link:
 
 
 def _request(
-    device: Device, place: tuple[str, int | None, Loc], vlan: int | None, names: Names, mistakes: Mistakes
+    device: Device,
+    place: tuple[str, int | None, Loc],
+    vlan: int | None,
+    names: Names,
+    mistakes: ErrorCollector,
 ) -> tuple[PortRequest, ...]:
     """Return the request for a host's port at ``place``, or an empty tuple on error."""
     name, wanted, loc = place

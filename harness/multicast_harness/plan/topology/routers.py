@@ -13,8 +13,8 @@ from dataclasses import dataclass
 
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.resolve.device_names import interface_name
-from multicast_harness.plan.resolve.names import Loc, Mistakes
-from multicast_harness.plan.resolve.reachability import reached
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc
+from multicast_harness.plan.resolve.reachability import breadth_first_search
 from multicast_harness.plan.types.devices import PlanHost, PlanLink
 from multicast_harness.plan.types.routing import PlanRoute
 from multicast_harness.scenario.group_ranges import bounds
@@ -23,7 +23,7 @@ from multicast_harness.scenario.routes import MulticastRoute
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AttachedRouter:
+class RouterInterface:
     """A router interface as specified in the file.
 
     ``entry`` is the router's entry, rewritten as if this were its only interface.
@@ -36,20 +36,20 @@ class AttachedRouter:
     node: str = ""
 
 
-def attached_routers(network: Network) -> tuple[AttachedRouter, ...]:
+def list_router_interfaces(network: Network) -> tuple[RouterInterface, ...]:
     """Return all router interfaces, starting with those that share their router's name."""
-    first: list[AttachedRouter] = []
-    others: list[AttachedRouter] = []
+    first: list[RouterInterface] = []
+    others: list[RouterInterface] = []
     for name, router in network.routers.items():
         loc: Loc = ("network", "routers", name)
         if router.nics is None:
-            first.append(AttachedRouter(name=name, entry=router, loc=loc))
+            first.append(RouterInterface(name=name, entry=router, loc=loc))
             continue
         for index, (nic, connected) in enumerate(router.nics.items()):
             own = {key: getattr(connected, key) for key in type(connected).model_fields}
             inherited = {key for key in ("querier", "mld_querier") if own[key] is None}
             changed = {key: value for key, value in own.items() if key not in inherited}
-            interface = AttachedRouter(
+            interface = RouterInterface(
                 name=name if index == 0 else interface_name(name, nic),
                 entry=router.model_copy(update={"nics": None, "routes": False, **changed}),
                 loc=(*loc, "nics", nic),
@@ -64,7 +64,7 @@ def attached_routers(network: Network) -> tuple[AttachedRouter, ...]:
 
 
 def plan_routes(
-    network: Network, hosts: Iterable[PlanHost], links: Iterable[PlanLink], mistakes: Mistakes
+    network: Network, hosts: Iterable[PlanHost], links: Iterable[PlanLink], mistakes: ErrorCollector
 ) -> tuple[PlanRoute, ...]:
     """Return the multicast routes of all routers. Report an error if they form a loop."""
     if not any(router.routes for router in network.routers.values()):
@@ -102,7 +102,8 @@ def _domains(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, fr
         joined.setdefault(link.a[0], []).append(link.b[0])
         joined.setdefault(link.b[0], []).append(link.a[0])
     return {
-        start: frozenset(reached(start, lambda switch: joined.get(switch, ()))) for start in set(switches)
+        start: frozenset(breadth_first_search(start, lambda switch: joined.get(switch, ())))
+        for start in set(switches)
     }
 
 

@@ -15,9 +15,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from multicast_harness.plan.resolve.device_names import chassis_of
-from multicast_harness.plan.resolve.reachability import reached
+from multicast_harness.plan.resolve.reachability import breadth_first_search
 
-Joined = tuple[str, str]
+SwitchPair = tuple[str, str]
 """The two switches that a link connects."""
 
 
@@ -48,7 +48,9 @@ class Change:
     switches: tuple[str, ...] = ()
 
 
-def tree(switches: Sequence[str], links: Sequence[Joined], up: Iterable[int], root: str) -> frozenset[int]:
+def tree(
+    switches: Sequence[str], links: Sequence[SwitchPair], up: Iterable[int], root: str
+) -> frozenset[int]:
     """Return the numbers of the forwarding links, chosen from those that are ``up``."""
     order = {name: place for place, name in enumerate(switches)}
     neighbours = _neighbours(switches, links, up)
@@ -56,7 +58,7 @@ def tree(switches: Sequence[str], links: Sequence[Joined], up: Iterable[int], ro
     chosen: set[int] = set()
     for start in sorted(switches, key=lambda name: (chassis_of(name) != root, order[name])):
         if start not in far:
-            for name, before in reached(start, neighbours.__getitem__).items():
+            for name, before in breadth_first_search(start, neighbours.__getitem__).items():
                 far[name] = far[before] + 1 if name != start else 0
     for name in switches:
         nearer = [there for there in neighbours[name] if far[there] < far[name]]
@@ -66,7 +68,7 @@ def tree(switches: Sequence[str], links: Sequence[Joined], up: Iterable[int], ro
 
 
 def _neighbours(
-    switches: Sequence[str], links: Sequence[Joined], up: Iterable[int]
+    switches: Sequence[str], links: Sequence[SwitchPair], up: Iterable[int]
 ) -> Mapping[str, Mapping[str, int]]:
     """Map each switch to its neighbours, and each neighbour to the number of the first link to it."""
     found: dict[str, dict[str, int]] = {name: {} for name in switches}
@@ -86,7 +88,7 @@ class SpanningTree:
     def __init__(
         self,
         switches: Sequence[str],
-        links: Sequence[Joined],
+        links: Sequence[SwitchPair],
         up: Iterable[int],
         settings: TreeSettings,
     ) -> None:
@@ -132,6 +134,6 @@ class SpanningTree:
                 _, line = self._waiting.pop(number)
                 self.forwarding.add(number)
                 yield Change(at_s=first_s, line=line, link=number, forwards=True)
-                notified.update(reached(self._links[number][0], neighbours.__getitem__))
+                notified.update(breadth_first_search(self._links[number][0], neighbours.__getitem__))
             names = tuple(name for name in self._switches if name in notified)
             yield Change(at_s=first_s, line=line, switches=names)

@@ -12,14 +12,14 @@ from collections.abc import Iterable
 from ipaddress import IPv4Address
 
 from multicast_harness.plan.resolve.device_names import chassis_of, domain_name
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.scenario.switches import Switch, SwitchSettings
 
-Lane = tuple[str, str]
+VlanLink = tuple[str, str]
 """The two broadcast domains that a link connects in one VLAN."""
 
 
-def listed(switch: str, names: Names) -> str:
+def describe_vlans(switch: str, names: Names) -> str:
     """Describe a switch's VLANs, e.g. ``sw1 has VLANs 10 and 20`` or ``sw1 has no VLANs``."""
     vlans = names.vlans.get(switch, ())
     if not vlans:
@@ -54,7 +54,7 @@ def domains(
     name: str,
     names: Names,
     loc: Loc,
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
     *,
     kind: str = "switch",
     others: tuple[str, ...] = (),
@@ -67,27 +67,35 @@ def domains(
         return (name,)
     if name in names.switches:
         return names.domains_of(name)
-    tell_unknown(name, names, loc, mistakes, kind=kind, others=others)
+    report_unknown_switch(name, names, loc, mistakes, kind=kind, others=others)
     return ()
 
 
-def one_domain(name: str, names: Names, loc: Loc, mistakes: Mistakes) -> str | None:
+def one_domain(name: str, names: Names, loc: Loc, mistakes: ErrorCollector) -> str | None:
     """Resolve a name to a single broadcast domain. Naming a switch with several VLANs is an error."""
     found = domains(name, names, loc, mistakes)
     if len(found) == 1:
         return found[0]
     if found:
-        mistakes.add(loc, f"{listed(name, names)}, each with separate tables; specify {_join_with_or(found)}")
+        mistakes.add(
+            loc, f"{describe_vlans(name, names)}, each with separate tables; specify {_join_with_or(found)}"
+        )
     return None
 
 
-def tell_unknown(
-    name: str, names: Names, loc: Loc, mistakes: Mistakes, *, kind: str = "switch", others: Iterable[str] = ()
+def report_unknown_switch(
+    name: str,
+    names: Names,
+    loc: Loc,
+    mistakes: ErrorCollector,
+    *,
+    kind: str = "switch",
+    others: Iterable[str] = (),
 ) -> None:
     """Report a name that is neither a switch nor a VLAN of a switch."""
     switch = chassis_of(name)
     if switch != name and switch in names.switches:
-        mistakes.add(loc, f'unknown VLAN "{name}": {listed(switch, names)}')
+        mistakes.add(loc, f'unknown VLAN "{name}": {describe_vlans(switch, names)}')
     else:
         dotted = names.domains if switch != name else ()
         known = dict.fromkeys((*names.switches, *others, *dotted))
@@ -102,7 +110,7 @@ def _join_with_or(found: tuple[str, ...]) -> str:
 
 
 def access(
-    place: str, vlan: int | None, names: Names, locs: tuple[Loc, Loc], mistakes: Mistakes
+    place: str, vlan: int | None, names: Names, locs: tuple[Loc, Loc], mistakes: ErrorCollector
 ) -> str | None:
     """Return the broadcast domain of an access port, given its ``place`` (sw1 or sw1.20) and ``vlan``.
 
@@ -120,24 +128,25 @@ def access(
             return place
         mistakes.add(
             loc,
-            f'no VLAN is specified, but {listed(switch, names)}; select one with "vlan: {vlans[0]}" or "on: '
+            f"no VLAN is specified, but {describe_vlans(switch, names)}; "
+            f'select one with "vlan: {vlans[0]}" or "on: '
             f'{place}.{vlans[0]}"',
         )
     elif vlan in vlans:
         return domain_name(switch, vlan)
     else:
-        mistakes.add(vlan_loc, f"unknown VLAN {vlan}: {listed(switch, names)}")
+        mistakes.add(vlan_loc, f"unknown VLAN {vlan}: {describe_vlans(switch, names)}")
     return None
 
 
-def lanes(
+def resolve_vlan_links(
     ends: tuple[str, str],
     vlan: int | None,
     allowed: tuple[int, ...] | None,
     names: Names,
     loc: Loc,
-    mistakes: Mistakes,
-) -> tuple[Lane, ...]:
+    mistakes: ErrorCollector,
+) -> tuple[VlanLink, ...]:
     """Return the pairs of broadcast domains that a link connects, or an empty tuple on error.
 
     ``ends`` are names such as sw1 or sw1.20. A link between two switches with VLANs is a trunk, unless
@@ -154,7 +163,10 @@ def lanes(
     if vlan is not None and set(without) >= set(ends) and set(ends) <= set(names.switches):
         mistakes.add(
             (*loc, "vlan"),
-            f'"vlan" cannot be set on this link: {listed(ends[0], names)}, and {listed(ends[1], names)}',
+            (
+                f'"vlan" cannot be set on this link: {describe_vlans(ends[0], names)}, '
+                f"and {describe_vlans(ends[1], names)}"
+            ),
         )
         return ()
     joined: list[str] = []
@@ -162,7 +174,10 @@ def lanes(
         plain = end in names.switches and end not in names.vlans
         if end in names.vlans and vlan is None:
             other = next(other for other in ends if other != end)
-            message = f"this link cannot be a trunk: {listed(end, names)}, but {_why_not_trunk(other, names)}"
+            message = (
+                f"this link cannot be a trunk: {describe_vlans(end, names)}, "
+                f"but {_why_not_trunk(other, names)}"
+            )
             mistakes.add(loc, f'{message}; set an access VLAN, such as "vlan: {names.vlans[end][0]}"')
             continue
         domain = end if plain else access(end, vlan, names, (loc, (*loc, "vlan")), mistakes)
@@ -171,7 +186,7 @@ def lanes(
 
 
 def _why_not_trunk(end: str, names: Names) -> str:
-    return listed(end, names) if end in names.switches else f"{end} is a single VLAN"
+    return describe_vlans(end, names) if end in names.switches else f"{end} is a single VLAN"
 
 
 def _trunk(
@@ -179,15 +194,15 @@ def _trunk(
     allowed: tuple[int, ...] | None,
     names: Names,
     loc: Loc,
-    mistakes: Mistakes,
-) -> tuple[Lane, ...]:
+    mistakes: ErrorCollector,
+) -> tuple[VlanLink, ...]:
     common = [vlan for vlan in names.vlans[ends[0]] if vlan in names.vlans[ends[1]]]
     if allowed is None and not common:
-        both = f"{listed(ends[0], names)}, and {listed(ends[1], names)}"
+        both = f"{describe_vlans(ends[0], names)}, and {describe_vlans(ends[1], names)}"
         mistakes.add(loc, f"the ends of this trunk have no VLAN in common: {both}")
     for index, vlan in enumerate(allowed or ()):
         missing = next((end for end in ends if vlan not in names.vlans[end]), None)
         if missing is not None:
-            mistakes.add((*loc, "vlans", index), f"unknown VLAN {vlan}: {listed(missing, names)}")
+            mistakes.add((*loc, "vlans", index), f"unknown VLAN {vlan}: {describe_vlans(missing, names)}")
     carried = [vlan for vlan in common if allowed is None or vlan in allowed]
     return tuple((domain_name(ends[0], vlan), domain_name(ends[1], vlan)) for vlan in carried)

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names, read_names
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names, read_names
 from multicast_harness.plan.types.actions import Action, ActionKind
 from multicast_harness.plan.types.devices import PeerKind, PlanSwitch
 from multicast_harness.plan.types.overlays import HEADERS, PORT, PlanVxlan
@@ -41,7 +41,7 @@ def with_vxlans(variant: LoadedVariant) -> LoadedVariant:
     network = variant.scenario.network
     if not network.vxlans:
         return variant
-    mistakes = Mistakes(variant)
+    mistakes = ErrorCollector(variant)
     names = read_names(network, mistakes)
     switches, links = dict(network.switches), list(network.links if isinstance(network.links, tuple) else ())
     for name, vxlan in network.vxlans.items():
@@ -54,7 +54,7 @@ def with_vxlans(variant: LoadedVariant) -> LoadedVariant:
     return replace(variant, scenario=variant.scenario.model_copy(update={"network": together}))
 
 
-def _endpoints(name: str, vxlan: Vxlan, names: Names, mistakes: Mistakes) -> Iterator[tuple[str, str]]:
+def _endpoints(name: str, vxlan: Vxlan, names: Names, mistakes: ErrorCollector) -> Iterator[tuple[str, str]]:
     """Yield the (host, bridge) pairs of a VXLAN."""
     loc: Loc = ("network", "vxlans", name, "endpoints")
     nodes = (*names.nodes, *names.interfaces)
@@ -90,7 +90,11 @@ def _mtu(network: Network, names: Names, host: str) -> int:
 
 
 def plan_vxlans(
-    network: Network, names: Names, switches: Iterable[PlanSwitch], first_stream: int, mistakes: Mistakes
+    network: Network,
+    names: Names,
+    switches: Iterable[PlanSwitch],
+    first_stream: int,
+    mistakes: ErrorCollector,
 ) -> tuple[PlanVxlan, ...]:
     """Plan the overlays of a network returned by ``with_vxlans``, and assign their stream numbers."""
     planned = {switch.name: switch for switch in switches}
@@ -157,7 +161,7 @@ def memberships(vxlans: Iterable[PlanVxlan]) -> tuple[PlanStream, ...]:
     )
 
 
-def check_steps(actions: Iterable[Action], vxlans: Iterable[PlanVxlan], mistakes: Mistakes) -> None:
+def check_steps(actions: Iterable[Action], vxlans: Iterable[PlanVxlan], mistakes: ErrorCollector) -> None:
     """Reject steps that treat a VXLAN as a switch, because a VXLAN has no settings or tables."""
     names = {vxlan.name for vxlan in vxlans}
     for action in actions:
@@ -169,7 +173,7 @@ def check_steps(actions: Iterable[Action], vxlans: Iterable[PlanVxlan], mistakes
             mistakes.add(("timeline",), message)
 
 
-def named(switches: Iterable[PlanSwitch], vxlans: Iterable[PlanVxlan]) -> tuple[PlanSwitch, ...]:
+def with_vxlan_titles(switches: Iterable[PlanSwitch], vxlans: Iterable[PlanVxlan]) -> tuple[PlanSwitch, ...]:
     """Return the switches, with a descriptive title for those that represent an overlay."""
     titles = {vxlan.name: f"VXLAN {vxlan.vni} over {vxlan.group}" for vxlan in vxlans}
     return tuple(replace(switch, title=titles.get(switch.name, switch.title)) for switch in switches)

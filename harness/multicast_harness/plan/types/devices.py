@@ -216,6 +216,6 @@ class ImpairedEnd:
     impairments: tuple[Impairment, ...]
 
 
-def choose_cables(impaired: Iterable[ImpairedEnd]) -> bool:
+def targets_bond_member(impaired: Iterable[ImpairedEnd]) -> bool:
     """Return whether any impairment targets a single member link, to which frames are assigned by hash."""
     return any(impairment.cable is not None for end in impaired for impairment in end.impairments)

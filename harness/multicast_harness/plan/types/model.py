@@ -159,7 +159,7 @@ class Plan:
         return tuple(host for host in self.hosts if host.querier)
 
     @cached_property
-    def asked_hosts(self) -> frozenset[str]:
+    def query_recording_hosts(self) -> frozenset[str]:
         """The hosts whose received queries are recorded because an expectation refers to them."""
         found = (
             expectation.hosts for expectation in self.expectations if isinstance(expectation, ExpectQueries)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from multicast_harness.net.wire.membership import Address
-from multicast_harness.plan.resolve.reachability import reached
+from multicast_harness.plan.resolve.reachability import breadth_first_search
 from multicast_harness.plan.types.devices import PlanHost, PlanLink
 
 HEADERS = {4: 50, 6: 70}
@@ -56,5 +56,7 @@ def carriers(
             joined.setdefault(switch, []).extend(other for other in switches if other != switch)
     starts = {hosts[host].switch for vxlan in vxlans for _, host in vxlan.endpoints}
     return frozenset(
-        name for start in starts for name in reached(start, lambda switch: joined.get(switch, ()))
+        name
+        for start in starts
+        for name in breadth_first_search(start, lambda switch: joined.get(switch, ()))
     )

@@ -55,7 +55,7 @@ class PlanStream:
         return self.ttl if self.cast is Cast.MULTICAST else _UNICAST_TTL
 
     @property
-    def stays_home(self) -> bool:
+    def is_host_local(self) -> bool:
         """Whether the datagrams never leave the sender, as with IPv4 multicast at TTL 0 on Linux 6.18."""
         return self.cast is Cast.MULTICAST and self.group.version == 4 and self.ttl == 0
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Generic, TypedDict, TypeVar
 
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.scenario.tools import ToolUse
 
@@ -30,7 +30,7 @@ class Use(Generic[Written]):
     written: Written
     common: Common
     names: Names
-    mistakes: Mistakes
+    mistakes: ErrorCollector
 
     def mistake(self, key: str | Loc, message: str) -> None:
         """Add an error at a key, or a path of keys, within the tool's entry."""

@@ -1,6 +1,6 @@
 """The base class of planned probe tools, which is the interface used by plans, records and verdicts.
 
-Each tool has a subclass with its specific settings. ``PLANNED_AS`` lists the subclasses.
+Each tool has a subclass with its specific settings. ``PLAN_CLASSES`` lists the subclasses.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ if TYPE_CHECKING:  # avoids a circular import
     from multicast_harness.plan.types.model import PlanStream
     from multicast_harness.plan.types.tool_use import Use
 
-NUMBERS = 2
+STREAMS_PER_TOOL = 2
 """The stream numbers reserved per tool: the first for multicast replies, and the second for unicast."""
 
 

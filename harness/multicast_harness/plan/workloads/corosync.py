@@ -13,7 +13,7 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.totem import MULTICAST_HEADER
 from multicast_harness.plan.types.model import PlanStream
 from multicast_harness.plan.workloads.cluster_nodes import PlanClusterNodes, starts
-from multicast_harness.plan.workloads.probe_replies import answer_streams
+from multicast_harness.plan.workloads.probe_replies import build_reply_streams
 from multicast_harness.scenario.cluster_config.model import Times, Transport
 from multicast_harness.scenario.source.duration import text as seconds
 
@@ -58,14 +58,14 @@ class PlanCorosync(PlanClusterNodes):
     def planned(cls, use: Use[CorosyncUse]) -> Self:
         """Plan the cluster from its scenario entry, collecting validation errors."""
         from multicast_harness.plan.workloads.corosync_settings import (  # noqa: PLC0415  it reads files: a lab does not
-            configured,
             planned_quorum,
+            read_embedded_config,
             ring_settings,
         )
 
         written = use.written
         hosts = use.hosts("corosync", written.corosync)
-        found = configured(use, written, ("config",), hosts)
+        found = read_embedded_config(use, written, ("config",), hosts)
         quorum = planned_quorum(use, found, hosts)
         common = cls(
             **use.common,
@@ -82,11 +82,11 @@ class PlanCorosync(PlanClusterNodes):
         return replace(common, differing=tuple(common._exceptions(use)))
 
     def _exceptions(self, use: Use[CorosyncUse]) -> Iterator[tuple[str, PlanCorosync]]:
-        from multicast_harness.plan.workloads.corosync_settings import configured, ring_settings  # noqa: PLC0415  as above
+        from multicast_harness.plan.workloads.corosync_settings import read_embedded_config, ring_settings  # noqa: PLC0415  as above
 
         for name, written in use.written.except_.items():
             if use.node("except", name, self.hosts):
-                found = configured(use, written, ("except", name, "config"), self.hosts)
+                found = read_embedded_config(use, written, ("except", name, "config"), self.hosts)
                 yield name, replace(self, **ring_settings(use, written, found, self))
 
     def on(self, host: str) -> PlanCorosync:
@@ -174,7 +174,7 @@ class PlanCorosync(PlanClusterNodes):
     def answers(self) -> tuple[PlanStream, ...]:
         """Return the streams of messages between the nodes."""
         size = self.size + MULTICAST_HEADER + _PACKING
-        return answer_streams(self, senders=self.hosts, port=self.port, size=size, hops=self.hops)
+        return build_reply_streams(self, senders=self.hosts, port=self.port, size=size, hops=self.hops)
 
     def settings(self) -> tuple[str, ...]:
         """Return descriptions of the settings."""

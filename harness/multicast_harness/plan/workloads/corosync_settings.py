@@ -23,7 +23,7 @@ if TYPE_CHECKING:  # avoids a circular import
     from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 
-def configured(
+def read_embedded_config(
     use: Use[CorosyncUse], written: CorosyncSettings, place: Loc, hosts: tuple[str, ...]
 ) -> ClusterConfig | None:
     """Parse the embedded configuration, if any. Report an error for anything its program would reject."""

@@ -11,7 +11,7 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import Cast as StreamCast
 from multicast_harness.plan.types.model import PlanStream
 from multicast_harness.plan.workloads.cluster_nodes import PlanClusterNodes, starts
-from multicast_harness.plan.workloads.probe_replies import by_unicast
+from multicast_harness.plan.workloads.probe_replies import unicast_stream_number
 from multicast_harness.scenario.source.duration import text as seconds
 
 if TYPE_CHECKING:
@@ -55,7 +55,7 @@ class PlanDiscovery(PlanClusterNodes):
             starts=starts(use, written.starts, hosts),
         )
 
-    def first_question(self, host: str) -> int:
+    def first_request(self, host: str) -> int:
         """Return the number of a node's first request. Request n is due n - 1 periods after the start."""
         return 1 + round((self.start_of(host) - self.start_s) / self.interval_s)
 
@@ -97,7 +97,9 @@ class PlanDiscovery(PlanClusterNodes):
             start_s=self.start_s,
             stop_s=self.stop_s,
         )
-        return questions, replace(questions, number=by_unicast(self.number), cast=StreamCast.UNICAST)
+        return questions, replace(
+            questions, number=unicast_stream_number(self.number), cast=StreamCast.UNICAST
+        )
 
     def settings(self) -> tuple[str, ...]:
         """Return descriptions of the settings."""

@@ -11,7 +11,7 @@ from multicast_harness.net.protocols.probes.program import Cast
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import PlanStream
 from multicast_harness.plan.types.tools import PlanTool
-from multicast_harness.plan.workloads.probe_replies import answer_size, answer_streams
+from multicast_harness.plan.workloads.probe_replies import build_reply_streams, reply_size
 from multicast_harness.scenario.source.duration import text as seconds
 
 if TYPE_CHECKING:
@@ -97,11 +97,11 @@ class PlanOmping(PlanTool):
 
     def answers(self) -> tuple[PlanStream, ...]:
         """Return the multicast and unicast reply streams."""
-        return answer_streams(
+        return build_reply_streams(
             self,
             senders=self.hosts,
             port=self.port,
-            size=answer_size(_REPLY_SIZE, self.version),
+            size=reply_size(_REPLY_SIZE, self.version),
             hops=self.hops,
             source_specific=self.mode is TransportMethod.SSM,
         )

@@ -17,17 +17,17 @@ _IPV6_EXTRA_BYTES = 12
 """The extra bytes in an IPv6 reply, which contains longer addresses."""
 
 
-def answers_of(plan: Plan) -> tuple[PlanStream, ...]:
+def all_reply_streams(plan: Plan) -> tuple[PlanStream, ...]:
     """Return the reply streams of all tools. Datagrams that mcfirst receives belong to their sender."""
     return tuple(stream for tool in plan.tools for stream in tool.answers())
 
 
-def by_unicast(multicast: int) -> int:
+def unicast_stream_number(multicast: int) -> int:
     """Return the number of a tool's unicast reply stream, given the tool's own number."""
     return multicast + 1
 
 
-def answer_streams(
+def build_reply_streams(
     tool: PlanTool,
     *,
     senders: tuple[str, ...],
@@ -58,7 +58,7 @@ def answer_streams(
     )
     unicast = replace(
         multicast,
-        number=by_unicast(tool.number),
+        number=unicast_stream_number(tool.number),
         cast=Cast.UNICAST,
         source_specific=False,
         senders=tool.parties,
@@ -68,6 +68,6 @@ def answer_streams(
     return tuple(stream for cast, stream in streams.items() if cast in tool.casts)
 
 
-def answer_size(of_ipv4: int, version: int) -> int:
+def reply_size(of_ipv4: int, version: int) -> int:
     """Return the size in bytes of a reply for an IP version, given its size over IPv4."""
     return of_ipv4 + (_IPV6_EXTRA_BYTES if version == 6 else 0)

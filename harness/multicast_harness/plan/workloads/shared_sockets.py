@@ -13,10 +13,10 @@ from multicast_harness.plan.types.model import Cast, PlanHost, PlanStream
 from multicast_harness.plan.types.tools import PlanTool
 
 if TYPE_CHECKING:
-    from multicast_harness.plan.resolve.names import Mistakes
+    from multicast_harness.plan.resolve.names import ErrorCollector
 
 
-def together(streams: Iterable[PlanStream]) -> dict[int, frozenset[int]]:
+def find_socket_sharing_streams(streams: Iterable[PlanStream]) -> dict[int, frozenset[int]]:
     """Map the number of each multi-group IPv4 stream to the numbers of all streams with the same name."""
     by_name: dict[str, list[PlanStream]] = {}
     for stream in streams:
@@ -33,13 +33,13 @@ def check_ports(
     streams: Collection[PlanStream],
     tools: Collection[PlanTool],
     joiners: Collection[tuple[str, int]],
-    mistakes: Mistakes,
+    mistakes: ErrorCollector,
 ) -> None:
     """Check that no other program on a host needs the port of a shared socket."""
     limited = {host.name: host.node or host.name for host in hosts if host.most_memberships}
     if not limited:
         return
-    shared = together(streams)
+    shared = find_socket_sharing_streams(streams)
     taken = {
         (limited[host], stream.port): stream.name
         for stream in streams

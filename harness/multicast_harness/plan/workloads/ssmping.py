@@ -12,7 +12,7 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.ssmping import group_of
 from multicast_harness.plan.types.model import PlanStream
 from multicast_harness.plan.types.tools import PlanTool
-from multicast_harness.plan.workloads.probe_replies import answer_size, answer_streams
+from multicast_harness.plan.workloads.probe_replies import build_reply_streams, reply_size
 from multicast_harness.scenario.source.duration import text as seconds
 
 if TYPE_CHECKING:
@@ -77,11 +77,11 @@ class SsmpingdClients(PlanTool):
 
     def answers(self) -> tuple[PlanStream, ...]:
         """Return the multicast and unicast reply streams."""
-        return answer_streams(
+        return build_reply_streams(
             self,
             senders=(self.server,),
             port=_PORT,
-            size=max(self.size or 0, answer_size(_REPLY_SIZE, self.version)),
+            size=max(self.size or 0, reply_size(_REPLY_SIZE, self.version)),
             hops=HOPS,
             source_specific=self.hears_server_alone,
         )

@@ -18,7 +18,7 @@ from multicast_harness.scenario.tools import (
     ToolUse,
 )
 
-PLANNED_AS: dict[type[ToolUse], type[PlanTool]] = {
+PLAN_CLASSES: dict[type[ToolUse], type[PlanTool]] = {
     OmpingUse: PlanOmping,
     SsmpingUse: PlanSsmping,
     AsmpingUse: PlanAsmping,

@@ -11,10 +11,10 @@ from collections.abc import Iterable
 from dataclasses import replace
 from itertools import combinations
 
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
-from multicast_harness.plan.resolve.times import Moments
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.types.tool_use import Common, Use
-from multicast_harness.plan.types.tools import NUMBERS, Made, PlanTool
+from multicast_harness.plan.types.tools import STREAMS_PER_TOOL, Made, PlanTool
 from multicast_harness.scenario.model import Scenario
 from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.scenario.tools import ToolUse
@@ -25,14 +25,14 @@ _MARGIN_S, _MARGIN_REAL_S = 3.0, 0.1
 
 
 def plan_tools(
-    scenario: Scenario, names: Names, moments: Moments, mistakes: Mistakes, first_number: int
+    scenario: Scenario, names: Names, moments: TimeResolver, mistakes: ErrorCollector, first_number: int
 ) -> tuple[PlanTool, ...]:
     """Plan all tools, numbering them from ``first_number``. They have no end unless the file sets one."""
     found: list[PlanTool] = []
     for name, written in scenario.traffic.items():
         if not isinstance(written, ToolUse):
             continue
-        from multicast_harness.plan.workloads.tool_kinds import PLANNED_AS  # noqa: PLC0415  most scenarios have no tools
+        from multicast_harness.plan.workloads.tool_kinds import PLAN_CLASSES  # noqa: PLC0415  most scenarios have no tools
 
         loc: Loc = ("traffic", name)
         start_s, stop_s = _times(written, loc, moments, mistakes)
@@ -41,14 +41,14 @@ def plan_tools(
             mistakes.add((*loc, "tool"), message)
         common = Common(
             name=name,
-            number=first_number + NUMBERS * len(found),
+            number=first_number + STREAMS_PER_TOOL * len(found),
             made=Made(written.tool),
             version=version_of(written),
             start_s=start_s,
             stop_s=stop_s,
         )
         use = Use(written=written, common=common, names=names, mistakes=mistakes)
-        found.append(PLANNED_AS[type(written)].planned(use))
+        found.append(PLAN_CLASSES[type(written)].planned(use))
     _check_ports(found, scenario.speed, mistakes)
     return tuple(found)
 
@@ -68,7 +68,9 @@ def finish_tools(tools: Iterable[PlanTool], duration_s: float) -> tuple[PlanTool
     return tuple(replace(tool, stop_s=min(tool.stop_s, duration_s)) for tool in tools)
 
 
-def _times(written: ToolUse, loc: Loc, moments: Moments, mistakes: Mistakes) -> tuple[float, float]:
+def _times(
+    written: ToolUse, loc: Loc, moments: TimeResolver, mistakes: ErrorCollector
+) -> tuple[float, float]:
     start_s = moments.at_s(written.start, (*loc, "start"))
     stop_s = math.inf if written.stop is None else moments.at_s(written.stop, (*loc, "stop"))
     if start_s is None or stop_s is None:
@@ -82,7 +84,7 @@ def _times(written: ToolUse, loc: Loc, moments: Moments, mistakes: Mistakes) -> 
     return start_s, stop_s if timeout_s is None else min(stop_s, start_s + timeout_s)
 
 
-def _check_ports(tools: Iterable[PlanTool], speed: float, mistakes: Mistakes) -> None:
+def _check_ports(tools: Iterable[PlanTool], speed: float, mistakes: ErrorCollector) -> None:
     """Check that no two programs on a host use the same port at the same time."""
     for tool, other in combinations(tools, 2):
         apart = ended_by_s(tool, speed) <= other.start_s or ended_by_s(other, speed) <= tool.start_s

@@ -10,15 +10,15 @@ import math
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness.plan.resolve.names import Loc, Mistakes, Names
-from multicast_harness.plan.resolve.times import Moments
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.types.model import Cast, PlanStream
 from multicast_harness.plan.types.tools import PlanTool
 from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.scenario.tools import ToolUse
 from multicast_harness.scenario.traffic import Mesh, Stream, Traffic
 
-UNENDING = math.inf
+NO_END_S = math.inf
 """The placeholder for a stream's end time until it is known."""
 
 
@@ -40,7 +40,7 @@ class Streams:
         """The multicast streams."""
         return tuple(stream for stream in self.all if stream.cast is Cast.MULTICAST)
 
-    def tool(self, name: str, loc: Loc, mistakes: Mistakes) -> PlanTool | None:
+    def tool(self, name: str, loc: Loc, mistakes: ErrorCollector) -> PlanTool | None:
         """Return the probe tool with this name. If there is none, report an error and return None."""
         found = next((tool for tool in self.tools if tool.name == name), None)
         if found is None and name in self._by_name:
@@ -49,7 +49,7 @@ class Streams:
             mistakes.add_unknown(loc, "tool", name, (tool.name for tool in self.tools))
         return found
 
-    def named(self, name: str, by: Cast, loc: Loc, mistakes: Mistakes) -> tuple[PlanStream, ...]:
+    def named(self, name: str, by: Cast, loc: Loc, mistakes: ErrorCollector) -> tuple[PlanStream, ...]:
         """Return the streams with this name, one per group, or an empty tuple on error.
 
         For a mesh, ``by`` selects the multicast or unicast half.
@@ -67,7 +67,7 @@ class Streams:
 
 
 def plan_streams(
-    traffic: dict[str, Traffic], names: Names, moments: Moments, mistakes: Mistakes
+    traffic: dict[str, Traffic], names: Names, moments: TimeResolver, mistakes: ErrorCollector
 ) -> tuple[PlanStream, ...]:
     """Plan all streams, numbered from 1. They have no watchers yet, and no end unless the file sets one."""
     found: list[PlanStream] = []
@@ -76,9 +76,9 @@ def plan_streams(
             continue
         loc: Loc = ("traffic", name)
         start_s = moments.at_s(written.start, (*loc, "start"))
-        stop_s = UNENDING if written.stop is None else moments.at_s(written.stop, (*loc, "stop"))
+        stop_s = NO_END_S if written.stop is None else moments.at_s(written.stop, (*loc, "stop"))
         if start_s is None or stop_s is None:
-            start_s, stop_s = 0.0, UNENDING
+            start_s, stop_s = 0.0, NO_END_S
         elif stop_s <= start_s:
             mistakes.add(
                 (*loc, "stop"),
@@ -119,7 +119,7 @@ def _phases(stream: PlanStream, starts: Mapping[str, float]) -> Iterator[PlanStr
 
 
 def _stream(
-    name: str, written: Stream, start_s: float, stop_s: float, names: Names, mistakes: Mistakes
+    name: str, written: Stream, start_s: float, stop_s: float, names: Names, mistakes: ErrorCollector
 ) -> PlanStream:
     loc: Loc = ("traffic", name)
     before = len(mistakes)
@@ -145,7 +145,7 @@ def _stream(
 
 
 def _mesh(
-    name: str, written: Mesh, start_s: float, stop_s: float, names: Names, mistakes: Mistakes
+    name: str, written: Mesh, start_s: float, stop_s: float, names: Names, mistakes: ErrorCollector
 ) -> tuple[PlanStream, PlanStream]:
     loc: Loc = ("traffic", name, "mesh")
     before = len(mistakes)

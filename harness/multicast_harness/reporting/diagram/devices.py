@@ -14,7 +14,7 @@ from multicast_harness.plan.resolve.device_names import owner_of
 from multicast_harness.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
 from multicast_harness.reporting.diagram.model import BoxKind
 
-MOST_NODES = 400
+MAX_NODES = 400
 """Above this number of nodes, similar nodes share a box."""
 _SHOWN = 4
 """Up to this many VLANs are listed. Beyond that, only their count is shown."""
@@ -31,7 +31,7 @@ class Device:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Cable:
+class Link:
     """A link to be drawn between two named devices. ``ends`` has the same meaning as in ``Line``.
 
     ``ports`` are the port names at ``a`` and ``b``, empty for a node's only interface. ``notes`` are
@@ -56,10 +56,10 @@ class Network:
     """All devices and links to draw. Every device has at least one link."""
 
     devices: tuple[Device, ...]
-    cables: tuple[Cable, ...]
+    cables: tuple[Link, ...]
 
 
-def devices_of(plan: Plan, most_nodes: int = MOST_NODES) -> Network:
+def devices_of(plan: Plan, most_nodes: int = MAX_NODES) -> Network:
     """Return the devices and links of a plan. Above ``most_nodes`` nodes, similar nodes are merged."""
     owners = {switch.name: _owner(switch) for switch in plan.switches}
     switches = _switches(plan)
@@ -129,7 +129,7 @@ def _hosts(plan: Plan) -> Iterator[Device]:
         )
 
 
-def _trunks(plan: Plan, owners: dict[str, str]) -> Iterator[Cable]:
+def _trunks(plan: Plan, owners: dict[str, str]) -> Iterator[Link]:
     """Yield the links between switches and the member links of bonds, each with all its VLANs."""
     cables: dict[tuple[tuple[str, str], tuple[str, str]], list[PlanLink]] = {}
     for link in plan.links:
@@ -142,7 +142,7 @@ def _trunks(plan: Plan, owners: dict[str, str]) -> Iterator[Cable]:
             carried = _vlans(near for near, _ in pairs)
         else:
             carried = f"connects {links[0].a[0]} and {links[0].b[0]}"
-        yield Cable(
+        yield Link(
             a=a[0],
             b=b[0],
             ports=("" if plan.switch(links[0].a[0]).is_bond else a[1], b[1]),
@@ -161,13 +161,13 @@ def _state(links: list[PlanLink]) -> str:
     return "blocked" if any(link.blocked for link in links) else "down"
 
 
-def _host_links(plan: Plan, owners: dict[str, str]) -> Iterator[Cable]:
+def _host_links(plan: Plan, owners: dict[str, str]) -> Iterator[Link]:
     with_several = {host.node for host in plan.hosts if host.node}
     for host in plan.hosts:
         if plan.switch(host.switch).is_bond:
             continue
         interface = host.interface if (host.node or host.name) in with_several else ""
-        yield Cable(
+        yield Link(
             a=owners[host.switch],
             b=host.node or host.name,
             ports=(host.port, interface),
@@ -179,7 +179,7 @@ def _host_links(plan: Plan, owners: dict[str, str]) -> Iterator[Cable]:
 
 def _merge_similar(network: Network) -> Network:
     """Merge nodes that are attached to the same switches into one device, and merge their links."""
-    cables: dict[str, list[Cable]] = {}
+    cables: dict[str, list[Link]] = {}
     switches = {device.name for device in network.devices if device.kind is BoxKind.SWITCH}
     for cable in network.cables:
         for end in {cable.a, cable.b} - switches:
@@ -206,7 +206,7 @@ def _merge_similar(network: Network) -> Network:
                 names=tuple(name for member in members for name in member.names),
             )
         )
-    merged: dict[tuple[str, str, int], list[Cable]] = {}
+    merged: dict[tuple[str, str, int], list[Link]] = {}
     seen: dict[tuple[str, str], int] = {}
     for cable in network.cables:
         pair = (cable.a, cable.b)
@@ -218,7 +218,7 @@ def _merge_similar(network: Network) -> Network:
         cables=tuple(
             own[0]
             if len(own) == 1
-            else Cable(
+            else Link(
                 a=a,
                 b=b,
                 ports=(f"{len(own)} links", ""),

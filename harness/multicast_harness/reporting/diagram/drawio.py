@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 from xml.etree import ElementTree as ET
 
-from multicast_harness.reporting.diagram.model import Box, BoxKind, Line, Picture
+from multicast_harness.reporting.diagram.model import Box, BoxKind, Diagram, Line
 from multicast_harness.reporting.diagram.xml_text import xml_text
 
 _BOX = "strokeColor=#8fa0b3;fontColor=#1c2530;fontSize=11;"
@@ -26,7 +26,7 @@ _FROM_END = 14.0
 """The distance of a link's label from its lower end."""
 
 
-def drawio(picture: Picture) -> str:
+def drawio(picture: Diagram) -> str:
     """Return the diagram as a ``.drawio`` document."""
     file = ET.Element("mxfile")
     page = ET.SubElement(file, "diagram", id="network", name="Network")

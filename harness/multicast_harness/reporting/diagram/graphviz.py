@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness.reporting.diagram.model import Box, BoxKind, Line, Picture
+from multicast_harness.reporting.diagram.model import Box, BoxKind, Diagram, Line
 
 _MAX_SIDE_BY_SIDE = 20
 """With more boxes the tree is laid out left to right, because Graphviz puts a switch's nodes in one rank."""
@@ -19,12 +19,12 @@ _STYLES = {
 }
 
 
-def dot(picture: Picture) -> str:
+def dot(picture: Diagram) -> str:
     """Return the diagram in the DOT language."""
     return "\n".join(_lines(picture)) + "\n"
 
 
-def _lines(picture: Picture) -> Iterator[str]:
+def _lines(picture: Diagram) -> Iterator[str]:
     yield "graph network {"
     grows = "LR" if len(picture.boxes) > _MAX_SIDE_BY_SIDE else "TB"
     yield f"  graph [label={_label(picture.title)}, labelloc=t, rankdir={grows}, fontname=sans]"

@@ -13,12 +13,12 @@ from math import ceil, sqrt
 
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.diagram.channels import LANE, Bus, Channel, channel_of
-from multicast_harness.reporting.diagram.devices import MOST_NODES, Network, devices_of
-from multicast_harness.reporting.diagram.model import Box, BoxKind, Line, Picture
+from multicast_harness.reporting.diagram.devices import MAX_NODES, Network, devices_of
+from multicast_harness.reporting.diagram.model import Box, BoxKind, Diagram, Line
 from multicast_harness.reporting.diagram.positioning import spread
-from multicast_harness.reporting.diagram.rows import Item, Rows, Way, rows_of
+from multicast_harness.reporting.diagram.rows import Item, LinkRoute, Rows, rows_of
 from multicast_harness.reporting.diagram.shapes import Arrival, Entry, Point, Shape, gap, shape_of
-from multicast_harness.reporting.diagram.sizes import LINE_HEIGHT, cut, text_width
+from multicast_harness.reporting.diagram.sizes import LINE_HEIGHT, text_width, truncate
 
 _MARGIN = 16.0
 _SPACING = 28.0
@@ -31,7 +31,7 @@ _RUNG = 20.0
 """The vertical offset at which the first link to a neighbour leaves a switch."""
 
 
-def lay_out(plan: Plan, most_nodes: int = MOST_NODES) -> Picture:
+def lay_out(plan: Plan, most_nodes: int = MAX_NODES) -> Diagram:
     """Lay out the diagram of a plan. Above ``most_nodes`` nodes, similar nodes share a box."""
     network = devices_of(plan, most_nodes)
     parts = [_Part(rows, _tallest(network)).drawn() for rows in rows_of(network)]
@@ -47,7 +47,7 @@ def lay_out(plan: Plan, most_nodes: int = MOST_NODES) -> Picture:
         widest = max(widest, x)
         x += 2 * _SPACING
         lowest = max(lowest, part.height)
-    return Picture(
+    return Diagram(
         title=plan.title,
         boxes=tuple(boxes),
         lines=tuple(lines),
@@ -188,7 +188,7 @@ class _Part:
             [
                 Bus(key=key, ends=tuple(found))
                 if isinstance(key, int)
-                else Bus(key=key, ends=tuple(found), drop=self._x[key], play=self._shapes[key].play)
+                else Bus(key=key, ends=tuple(found), drop=self._x[key], play=self._shapes[key].max_offset)
                 for key, found in ends.items()
             ]
         )
@@ -196,7 +196,7 @@ class _Part:
     def _entry_x(self, name: str, way: int, *, is_lower: bool) -> float:
         return self._x[name] + self._shapes[name].entries[way, is_lower].points[0][0]
 
-    def drawn(self) -> Picture:
+    def drawn(self) -> Diagram:
         """Return this part as a separate diagram without margins."""
         y = 0.0
         for number, row in enumerate(self._rows):
@@ -209,7 +209,7 @@ class _Part:
             y += max(self._shapes[item.name].height for item in row)
         left = min(self._x[item.name] - self._shapes[item.name].left for row in self._rows for item in row)
         right = max(self._x[item.name] + self._shapes[item.name].right for row in self._rows for item in row)
-        return Picture(
+        return Diagram(
             title="",
             boxes=tuple(replace(box, x=round(box.x - left, 1)) for box in self._boxes()),
             lines=tuple(_moved(line, -left, 0) for line in self._lines()),
@@ -224,7 +224,7 @@ class _Part:
                     yield Box(
                         name=place.device.name,
                         kind=place.device.kind,
-                        lines=tuple(map(cut, place.device.lines)),
+                        lines=tuple(map(truncate, place.device.lines)),
                         devices=place.device.names,
                         x=self._x[item.name] + place.x,
                         y=self._tops[number] + place.y,
@@ -255,7 +255,7 @@ class _Part:
             )
 
     def _across(
-        self, way: Way, pair: tuple[str, str], height: float, label: str
+        self, way: LinkRoute, pair: tuple[str, str], height: float, label: str
     ) -> tuple[list[Point], Point]:
         """Route a link horizontally between neighbouring boxes. Parallel links are stacked."""
         left, right = pair
@@ -267,7 +267,7 @@ class _Part:
         at = ((start + end - text_width(label)) / 2, y - 5 - LINE_HEIGHT * label.count("\n"))
         return points if way.items[0] == left else points[::-1], at
 
-    def _down(self, number: int, way: Way) -> tuple[list[Point], Point]:
+    def _down(self, number: int, way: LinkRoute) -> tuple[list[Point], Point]:
         """Route a link down through the channels to its box. A link within a row passes above the row."""
         first, last = way.items[0], way.items[-1]
         entry = self._shapes[last].entries[number, True]

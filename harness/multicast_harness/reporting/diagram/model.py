@@ -55,7 +55,7 @@ class Line:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Picture:
+class Diagram:
     """The diagram of the whole network."""
 
     title: str

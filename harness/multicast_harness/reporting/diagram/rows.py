@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import TYPE_CHECKING
 
-from multicast_harness.reporting.diagram.devices import Cable, Device, Network
+from multicast_harness.reporting.diagram.devices import Device, Link, Network
 from multicast_harness.reporting.diagram.model import BoxKind
 
 if TYPE_CHECKING:
@@ -33,10 +33,10 @@ class Item:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Way:
+class LinkRoute:
     """The route of a link, with one item per row from the top down, or two neighbours in the same row."""
 
-    cable: Cable
+    cable: Link
     items: tuple[str, ...]
     upper: str
     lower: str
@@ -53,7 +53,7 @@ class Rows:
     """The rows and link routes of one connected part of the network."""
 
     rows: tuple[tuple[Item, ...], ...]
-    ways: tuple[Way, ...]
+    ways: tuple[LinkRoute, ...]
 
 
 def rows_of(network: Network) -> Iterator[Rows]:
@@ -66,7 +66,7 @@ def rows_of(network: Network) -> Iterator[Rows]:
     part_of = {
         name: part for part, names in enumerate(networkx.connected_components(graph)) for name in names
     }
-    parts: dict[int, tuple[list[Device], list[Cable]]] = {}
+    parts: dict[int, tuple[list[Device], list[Link]]] = {}
     for device in network.devices:
         parts.setdefault(part_of[device.name], ([], []))[0].append(device)
     for cable in network.cables:
@@ -78,7 +78,7 @@ def rows_of(network: Network) -> Iterator[Rows]:
 class _RowArranger:
     """Arranges one connected part of the network in rows."""
 
-    def __init__(self, devices: list[Device], cables: list[Cable], graph: networkx.Graph[str]) -> None:
+    def __init__(self, devices: list[Device], cables: list[Link], graph: networkx.Graph[str]) -> None:
         self._cables = cables
         self._items: dict[str, Item] = {}
         self._row: dict[str, int] = {}
@@ -150,7 +150,7 @@ class _RowArranger:
             row.sort(key=lambda item: (middle[item.name], toward[item.name], not item.is_group))
         return Rows(rows=tuple(map(tuple, rows)), ways=ways)
 
-    def _route(self, cable: Cable) -> Way:
+    def _route(self, cable: Link) -> LinkRoute:
         """Return the downward route of a link, adding a gap to each row that it passes through."""
         upper, lower = sorted((cable.a, cable.b), key=lambda name: self._row[self._item_of[name]])
         first, last = self._item_of[upper], self._item_of[lower]
@@ -160,7 +160,7 @@ class _RowArranger:
             self._items.setdefault(name, Item(name=name))
             self._row[name] = row
             gaps.append(name)
-        return Way(cable=cable, items=(first, *gaps, last), upper=upper, lower=lower)
+        return LinkRoute(cable=cable, items=(first, *gaps, last), upper=upper, lower=lower)
 
 
 def _joins(device: Device, graph: networkx.Graph[str]) -> bool:

@@ -37,7 +37,7 @@ class Arrival:
         return (self.way, self.is_lower)
 
     @property
-    def room(self) -> float:
+    def label_width(self) -> float:
         """The width of the label, including padding."""
         return text_width(self.label) + 2 * _BESIDE_TEXT if self.label else 2 * _BESIDE_TEXT
 
@@ -72,7 +72,7 @@ class Shape:
     entries: Mapping[tuple[int, bool], Entry]
 
     @property
-    def play(self) -> float:
+    def max_offset(self) -> float:
         """The maximum distance from the centre at which a link can leave the bottom of a switch."""
         return self.places[0].size.width / 2 - _CORNER if self.places else 0
 
@@ -100,7 +100,7 @@ def _side_by_side(
     size = box_size(devices)
     rooms = [_half(arrivals.get(device.name, ())) for device in devices]
     spans = [
-        sum(arrival.room for arrival in own[:-1]) + 2 * _CORNER
+        sum(arrival.label_width for arrival in own[:-1]) + 2 * _CORNER
         for own in (arrivals.get(device.name, ()) for device in devices)
     ]
     size = Size(width=max(size.width, *spans, 0), height=max(size.height, least))
@@ -114,9 +114,9 @@ def _side_by_side(
         centre = start + number * pitch
         places.append(Place(device=device, x=centre - size.width / 2, y=0, size=size))
         own = arrivals.get(device.name, ())
-        left = centre - sum(arrival.room for arrival in own[:-1]) / 2
+        left = centre - sum(arrival.label_width for arrival in own[:-1]) / 2
         for arrival, before in zip(
-            own, accumulate((arrival.room for arrival in own), initial=0.0), strict=False
+            own, accumulate((arrival.label_width for arrival in own), initial=0.0), strict=False
         ):
             lines = arrival.label.count("\n") + 1 if arrival.label else 0
             head = max(head, lines * LINE_HEIGHT)
@@ -130,7 +130,11 @@ def _side_by_side(
 
 def _half(arrivals: Sequence[Arrival]) -> float:
     """Return how far links and labels extend from a box's centre when the links are spread around it."""
-    return sum(arrival.room for arrival in arrivals[:-1]) / 2 + arrivals[-1].room if arrivals else 0
+    return (
+        sum(arrival.label_width for arrival in arrivals[:-1]) / 2 + arrivals[-1].label_width
+        if arrivals
+        else 0
+    )
 
 
 def _columns(devices: Sequence[Device], arrivals: Mapping[str, Sequence[Arrival]], tallest: int) -> Shape:
@@ -144,7 +148,7 @@ def _columns(devices: Sequence[Device], arrivals: Mapping[str, Sequence[Arrival]
     size = Size(width=size.width, height=max(size.height, ceil(most / 2) * (LINE_HEIGHT * lines + 4)))
     stubs = [
         max(
-            (arrival.room for device in devices for arrival in arrivals.get(device.name, ())[side::2]),
+            (arrival.label_width for device in devices for arrival in arrivals.get(device.name, ())[side::2]),
             default=0,
         )
         + 8 * max(0, ceil((most - side) / 2) - 1)
@@ -170,7 +174,7 @@ def _columns(devices: Sequence[Device], arrivals: Mapping[str, Sequence[Arrival]
             else:
                 edge = x
                 down = x - stubs[0] + 8 * lane
-                text = x - arrival.room + _BESIDE_TEXT
+                text = x - arrival.label_width + _BESIDE_TEXT
             entries[arrival.key] = Entry(points=((down, stub_y), (edge, stub_y)), label_at=(text, stub_y - 3))
     height = rows * (size.height + _SPACING) - _SPACING
     return Shape(left=width / 2, right=width / 2, height=height, places=tuple(places), entries=entries)

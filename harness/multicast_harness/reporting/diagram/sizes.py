@@ -12,7 +12,7 @@ NAME_HEIGHT = 16.0
 """The height of the first line in a box, which is bold at 13 px."""
 LINE_HEIGHT = 13.0
 """The height of all other lines, which are 11 px."""
-MOST_CHARACTERS = 30
+MAX_CHARACTERS = 30
 """Longer lines are truncated. A tooltip shows them in full."""
 _MARGIN = 8.0
 _NARROW = frozenset("iljtfrI1.,:;|!'()[] ")
@@ -34,9 +34,9 @@ def _share(character: str) -> float:
     return 0.95 if character in _WIDE else 0.72 if character.isupper() else 0.61
 
 
-def cut(line: str) -> str:
+def truncate(line: str) -> str:
     """Truncate a line to fit in a box."""
-    return line if len(line) <= MOST_CHARACTERS else f"{line[: MOST_CHARACTERS - 1]}…"
+    return line if len(line) <= MAX_CHARACTERS else f"{line[: MAX_CHARACTERS - 1]}…"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -53,7 +53,9 @@ def box_size(devices: Iterable[Device]) -> Size:
     return Size(
         width=2 * _MARGIN
         + max(
-            text_width(cut(line), 11 if number else 13.5) for own in lines for number, line in enumerate(own)
+            text_width(truncate(line), 11 if number else 13.5)
+            for own in lines
+            for number, line in enumerate(own)
         ),
         height=2 * _MARGIN + NAME_HEIGHT + LINE_HEIGHT * (max(map(len, lines)) - 1) - 2,
     )

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from html import escape
 from itertools import pairwise
 
-from multicast_harness.reporting.diagram.model import Box, Line, Picture
+from multicast_harness.reporting.diagram.model import Box, Diagram, Line
 from multicast_harness.reporting.diagram.sizes import LINE_HEIGHT, NAME_HEIGHT
 from multicast_harness.reporting.diagram.xml_text import xml_text
 
@@ -37,12 +37,12 @@ _ROUND = 5.0
 """The corner radius of links."""
 
 
-def svg(picture: Picture) -> str:
+def svg(picture: Diagram) -> str:
     """Return the diagram as SVG without an XML declaration, so that it can be embedded in a page."""
     return "\n".join(_document(picture)) + "\n"
 
 
-def _document(picture: Picture) -> Iterator[str]:
+def _document(picture: Diagram) -> Iterator[str]:
     width, height = _number(picture.width), _number(picture.height)
     yield (
         f'<svg xmlns="http://www.w3.org/2000/svg" class="network" viewBox="0 0 {width} {height}" '

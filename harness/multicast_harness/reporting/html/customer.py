@@ -12,10 +12,10 @@ from functools import partial
 
 from markupsafe import Markup
 
-from multicast_harness.reporting.diagram.model import Picture
+from multicast_harness.reporting.diagram.model import Diagram
 from multicast_harness.reporting.diagram.svg import STYLE, svg
-from multicast_harness.reporting.html.templating import fill
-from multicast_harness.reporting.timeline.model import Story
+from multicast_harness.reporting.html.templating import render_template
+from multicast_harness.reporting.timeline.model import RunTimeline
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -51,8 +51,8 @@ class Device:
 class Advice:
     """The recommended fix for a fault.
 
-    ``until_then`` and ``meanwhile`` describe the loss before and during the change. ``names`` explains the
-    upper-case placeholders in the commands. ``proof`` describes how the fix was verified.
+    ``format_forecast`` and ``meanwhile`` describe the loss before and during the change. ``names`` explains
+    the upper-case placeholders in the commands. ``proof`` describes how the fix was verified.
     """
 
     devices: tuple[Device, ...]
@@ -62,10 +62,10 @@ class Advice:
     proof: str = ""
 
 
-def customer_page(story: Story, picture: Picture, advice: Advice | None) -> str:
+def customer_page(story: RunTimeline, picture: Diagram, advice: Advice | None) -> str:
     """Return the page as HTML. Without advice, it describes the fault and states that no fix is known."""
     devices = {name for box in picture.boxes for name in (box.name, *box.devices)}
-    return fill(
+    return render_template(
         "customer.html",
         title=story.title,
         styles=("customer.css",),

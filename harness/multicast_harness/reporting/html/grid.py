@@ -15,14 +15,14 @@ from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from multicast_harness.analysis.explanation.text import hop_lines
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.analysis.verdicts.model import Status, Verdict
 from multicast_harness.assumptions import Assumption
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.errors import ExitCode
 from multicast_harness.reporting.html._assumptions import anonymized
 from multicast_harness.reporting.html.masking import Mask
-from multicast_harness.reporting.html.templating import fill
+from multicast_harness.reporting.html.templating import render_template
 from multicast_harness.reporting.text import grid
 from multicast_harness.reporting.text._assumptions import counted, from_data
 from multicast_harness.reporting.timeline.summary import verdict_summary
@@ -125,7 +125,7 @@ def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
     )
 
 
-def result_from(data: Mapping[str, Any]) -> Result:
+def result_from_data(data: Mapping[str, Any]) -> Result:
     """Restore a result from the output of ``dataclasses.asdict``, possibly from another process."""
     findings = tuple(
         Finding(**{**finding, "evidence": tuple(finding["evidence"])}) for finding in data["findings"]
@@ -140,7 +140,7 @@ def masked(result: Result, mask: Mask) -> Result:
     return replace(hidden, assumptions=anonymized(result.assumptions))
 
 
-def grid_of(results: Sequence[Result], *, title: str) -> str:
+def render_grid(results: Sequence[Result], *, title: str) -> str:
     """Return the page of these results as HTML."""
     backends = tuple(dict.fromkeys(result.backend for result in results))
     rows = sorted(_rows(results, backends), key=lambda row: _severity_rank(row.gravest))
@@ -155,7 +155,7 @@ def grid_of(results: Sequence[Result], *, title: str) -> str:
         for row in wrong
     ]
     counts = {state: sum(result.state == state for result in results) for state in _STATES_BY_SEVERITY}
-    return fill(
+    return render_template(
         "grid.html",
         title=title,
         styles=("grid.css",),
@@ -228,7 +228,7 @@ def _evidence(verdict: Verdict) -> Iterator[str]:
     if verdict.matrix is not None and verdict.matrix.wrong:
         yield from grid.lines(verdict.matrix, lambda sign: sign)
     if (first := verdict.first_wrong) is not None:
-        where = f"{first.sender} -> {first.receiver} at {moment(first.at_s)}"
+        where = f"{first.sender} -> {first.receiver} at {format_time(first.at_s)}"
         yield f"first unexpected result: {where}, {first.what}"
     if verdict.explanation is not None:
         yield from hop_lines(verdict.explanation)

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from multicast_harness.analysis.explanation.model import Explanation, HopKind
-from multicast_harness.reporting.diagram.model import Picture
+from multicast_harness.reporting.diagram.model import Diagram
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Way:
+class HighlightedPath:
     """Indices of the boxes and lines that a datagram passed, stopped at, and never reached."""
 
     boxes: tuple[int, ...] = ()
@@ -20,7 +20,7 @@ class Way:
     missed_lines: tuple[int, ...] = ()
 
 
-def way_of(found: Explanation, picture: Picture) -> Way:
+def highlighted_path(found: Explanation, picture: Diagram) -> HighlightedPath:
     """Return the datagram's path in the diagram. Devices that are not in the diagram are skipped."""
     box_of = {device: number for number, box in enumerate(picture.boxes) for device in box.devices}
     boxes: dict[bool, list[int]] = {True: [], False: []}
@@ -48,7 +48,7 @@ def way_of(found: Explanation, picture: Picture) -> Way:
             boxes[reached].append(box)
         reached = reached and not stops
         last = (box, (hop.device, hop.port))
-    return Way(
+    return HighlightedPath(
         boxes=tuple(boxes[True]),
         lines=tuple(lines[True]),
         stop_box=stop_box,
@@ -58,7 +58,7 @@ def way_of(found: Explanation, picture: Picture) -> Way:
     )
 
 
-def _between(picture: Picture, start: int, end: int, leaves: tuple[str, str]) -> int | None:
+def _between(picture: Diagram, start: int, end: int, leaves: tuple[str, str]) -> int | None:
     """Return the link between two boxes. Among parallel links, prefer the one on the egress port."""
     names = {picture.boxes[start].name, picture.boxes[end].name}
     found = [number for number, line in enumerate(picture.lines) if {line.a, line.b} == names]

@@ -8,20 +8,20 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import asdict
 
-from multicast_harness.analysis.observations.phrases import moment
-from multicast_harness.reporting.diagram.model import BoxKind, Line, Picture
-from multicast_harness.reporting.html.path_highlight import way_of
+from multicast_harness.analysis.observations.phrases import format_time
+from multicast_harness.reporting.diagram.model import BoxKind, Diagram, Line
+from multicast_harness.reporting.html.path_highlight import highlighted_path
 from multicast_harness.reporting.html.timeline import by_stream
-from multicast_harness.reporting.timeline.model import Event, EventKind, Heard, Pair, Story
+from multicast_harness.reporting.timeline.model import Event, EventKind, Pair, ReceptionInterval, RunTimeline
 
 _NO_PAIR = -1
 
 
-def moments_of(story: Story, picture: Picture) -> dict[str, object]:
+def playback_data(story: RunTimeline, picture: Diagram) -> dict[str, object]:
     """Return a run as data. Boxes, lines, events and patterns are referenced by index."""
     titles = {lane.name: lane.title for lane in story.lanes}
     order = {lane.name: number for number, lane in enumerate(story.lanes)}
-    patterns: dict[tuple[Heard, ...], int] = {}
+    patterns: dict[tuple[ReceptionInterval, ...], int] = {}
     switches = {
         device: box.name for box in picture.boxes if box.kind is not BoxKind.NODE for device in box.devices
     }
@@ -53,7 +53,7 @@ def moments_of(story: Story, picture: Picture) -> dict[str, object]:
             "stream": (wrong.stream, wrong.group),
             "sender": wrong.sender,
             "receiver": wrong.receiver,
-            "way": asdict(way_of(wrong, picture)),
+            "way": asdict(highlighted_path(wrong, picture)),
         },
     }
 
@@ -70,7 +70,7 @@ def _line(line: Line, switches: dict[str, str]) -> dict[str, object]:
 
 
 def _cells(
-    pairs: list[Pair], patterns: dict[tuple[Heard, ...], int], order: dict[str, int]
+    pairs: list[Pair], patterns: dict[tuple[ReceptionInterval, ...], int], order: dict[str, int]
 ) -> dict[str, object]:
     """Return the senders and receivers in lane order, and the pattern index of each pair."""
 
@@ -90,4 +90,4 @@ def _cells(
 def _event_text(event: Event) -> str:
     if event.count == 1 or event.last_s is None:
         return event.text
-    return f"{event.text} ({event.count} times, last at {moment(event.last_s)})"
+    return f"{event.text} ({event.count} times, last at {format_time(event.last_s)})"

@@ -7,25 +7,27 @@ from __future__ import annotations
 
 from markupsafe import Markup
 
-from multicast_harness.analysis.explanation.text import surprise, told
-from multicast_harness.reporting.diagram.model import Picture
+from multicast_harness.analysis.explanation.text import contradiction_notes, format_hops
+from multicast_harness.reporting.diagram.model import Diagram
 from multicast_harness.reporting.diagram.svg import STYLE, svg
-from multicast_harness.reporting.html.playback_data import moments_of
-from multicast_harness.reporting.html.templating import fill
+from multicast_harness.reporting.html.playback_data import playback_data
+from multicast_harness.reporting.html.templating import render_template
 from multicast_harness.reporting.html.timeline import timeline_of
-from multicast_harness.reporting.timeline.model import EventKind, Story
+from multicast_harness.reporting.timeline.model import EventKind, RunTimeline
 
 
-def page_of(story: Story, picture: Picture, *, before: tuple[Story, Picture] | None = None) -> str:
+def render_run_page(
+    story: RunTimeline, picture: Diagram, *, before: tuple[RunTimeline, Diagram] | None = None
+) -> str:
     """Return the page of a run as HTML. ``before`` is the faulty run to show next to its fix."""
     shown_runs = ((story, picture),) if before is None else (before, (story, picture))
-    return fill(
+    return render_template(
         "run.html",
         title=story.title,
         styles=("run.css",),
         scripts=("run.js",),
         drawn_styles=(STYLE,),
-        data=[moments_of(*run) for run in shown_runs],
+        data=[playback_data(*run) for run in shown_runs],
         story=story,
         runs=[_run(*run) for run in shown_runs],
         duration_s=max(shown.duration_s for shown, _ in shown_runs),
@@ -33,7 +35,7 @@ def page_of(story: Story, picture: Picture, *, before: tuple[Story, Picture] | N
     )
 
 
-def _run(story: Story, picture: Picture) -> dict[str, object]:
+def _run(story: RunTimeline, picture: Diagram) -> dict[str, object]:
     """Return the template variables for one run."""
     timeline = timeline_of(story, picture)
     wrong = story.wrong
@@ -44,8 +46,8 @@ def _run(story: Story, picture: Picture) -> dict[str, object]:
         "drawn": Markup(svg(picture)),  # noqa: S704  svg() escapes all text
         "timeline": timeline,
         "kinds": [kind.value for kind in EventKind if kind in kinds],
-        "hops": told(wrong) if wrong else (),
-        "surprise": tuple(surprise(wrong)) if wrong else (),
-        "wrong_track": timeline.of(wrong.receiver) if wrong else None,
+        "hops": format_hops(wrong) if wrong else (),
+        "surprise": tuple(contradiction_notes(wrong)) if wrong else (),
+        "wrong_track": timeline.track_for(wrong.receiver) if wrong else None,
         "wrong_x": round(100 * wrong.at_s / (story.duration_s or 1), 2) if wrong else 0,
     }

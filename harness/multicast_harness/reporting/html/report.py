@@ -12,18 +12,18 @@ from pathlib import Path
 from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.predict import predict
-from multicast_harness.engine.runner.stored_runs import Finished, load
+from multicast_harness.engine.runner.stored_runs import StoredRun, load
 from multicast_harness.errors import ScenarioError
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.diagram.layout import lay_out
-from multicast_harness.reporting.diagram.model import Picture
+from multicast_harness.reporting.diagram.model import Diagram
 from multicast_harness.reporting.html._assumptions import anonymized, for_customer
 from multicast_harness.reporting.html.customer import Advice, customer_page
-from multicast_harness.reporting.html.grid import Result, grid_of, masked, result_of
+from multicast_harness.reporting.html.grid import Result, masked, render_grid, result_of
 from multicast_harness.reporting.html.masking import Mask
-from multicast_harness.reporting.html.render import page_of
-from multicast_harness.reporting.timeline.builder import tell
-from multicast_harness.reporting.timeline.model import Story
+from multicast_harness.reporting.html.render import render_run_page
+from multicast_harness.reporting.timeline.builder import build_timeline
+from multicast_harness.reporting.timeline.model import RunTimeline
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,10 +35,10 @@ class Run:
 
     result: Result
     folder: Path | None
-    finished: Finished | None = None
+    finished: StoredRun | None = None
 
 
-def of_outcomes(outcomes: Iterable[Outcome]) -> str:
+def report_for_outcomes(outcomes: Iterable[Outcome]) -> str:
     """Return the HTML report for runs that have just finished."""
     return report([Run(result=result_of(outcome), folder=outcome.folder) for outcome in outcomes])
 
@@ -48,9 +48,9 @@ def report(runs: Sequence[Run], mask: Mask | None = None) -> str:
     pages = _detailed_runs(runs, mask)
     if pages is not None:
         (story, picture), before = pages
-        return page_of(story, picture, before=before)
+        return render_run_page(story, picture, before=before)
     results = [run.result if mask is None else masked(run.result, mask) for run in runs]
-    return grid_of(results, title=_title(results))
+    return render_grid(results, title=_title(results))
 
 
 def customer_report(runs: Sequence[Run], advise: Advise, mask: Mask | None = None) -> str | None:
@@ -80,12 +80,14 @@ def customer_report(runs: Sequence[Run], advise: Advise, mask: Mask | None = Non
     )
 
 
-Told = tuple[Story, Picture]
+TimelineAndDiagram = tuple[RunTimeline, Diagram]
 Advise = Callable[[Outcome], tuple[Advice, Plan] | None]
 """Returns advice for a run, and the plan of the fixed network."""
 
 
-def _detailed_runs(runs: Sequence[Run], mask: Mask | None) -> tuple[Told, Told | None] | None:
+def _detailed_runs(
+    runs: Sequence[Run], mask: Mask | None
+) -> tuple[TimelineAndDiagram, TimelineAndDiagram | None] | None:
     """Return the timeline and diagram of one run, or of a fix and its fault. Return None for a grid."""
     if len(runs) not in {1, 2}:
         return None
@@ -103,24 +105,24 @@ def _detailed_runs(runs: Sequence[Run], mask: Mask | None) -> tuple[Told, Told |
     return after, before
 
 
-def _read(folder: Path | None) -> Finished | None:
+def _read(folder: Path | None) -> StoredRun | None:
     try:
         return None if folder is None else load(folder)
     except ScenarioError:  # the run failed before its plan was fully written
         return None
 
 
-def _timeline_and_diagram(run: Finished, notes: tuple[str, ...], mask: Mask | None) -> Told:
+def _timeline_and_diagram(run: StoredRun, notes: tuple[str, ...], mask: Mask | None) -> TimelineAndDiagram:
     outcome = run.outcome
     error = str(outcome.error) if outcome.error else "the run was interrupted" if outcome.interrupted else ""
-    story = tell(outcome.plan, run.records, outcome.verdicts, remarks=notes, error=error)
+    story = build_timeline(outcome.plan, run.records, outcome.verdicts, remarks=notes, error=error)
     if mask is None:
         return story, lay_out(outcome.plan)
     masked_story = replace(mask.data(story), assumptions=anonymized(story.assumptions))
     return masked_story, lay_out(mask.data(outcome.plan))
 
 
-def _before_and_after(runs: Sequence[Finished]) -> tuple[Finished, Finished] | None:
+def _before_and_after(runs: Sequence[StoredRun]) -> tuple[StoredRun, StoredRun] | None:
     """Identify two variants of one file as a fault and its fix, by their roles or else their results."""
     if len(runs) != 2:
         return None

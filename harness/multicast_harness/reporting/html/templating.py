@@ -16,14 +16,14 @@ from pathlib import Path
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
 
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.reporting.html._assumptions import split_by_importance
 from multicast_harness.reporting.timeline.summary import proven_cause
 
 _TEMPLATES = Path(__file__).parent / "templates"
 
 
-def fill(
+def render_template(
     template: str,
     *,
     title: str,
@@ -64,7 +64,7 @@ def _environment() -> Environment:
         trim_blocks=True,
         lstrip_blocks=True,
     )
-    found.filters["moment"] = moment
+    found.filters["moment"] = format_time
     found.filters["proven_cause"] = proven_cause
     found.filters["split_by_importance"] = split_by_importance
     return found

@@ -12,8 +12,17 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from multicast_harness.analysis.verdicts.model import Reception
-from multicast_harness.reporting.diagram.model import Picture
-from multicast_harness.reporting.timeline.model import Event, Fact, Heard, Known, Lane, LaneKind, Pair, Story
+from multicast_harness.reporting.diagram.model import Diagram
+from multicast_harness.reporting.timeline.model import (
+    Event,
+    Lane,
+    LaneKind,
+    Pair,
+    ReceptionInterval,
+    RunTimeline,
+    StateInterval,
+    SwitchStateKind,
+)
 
 _MAX_NODE_TRACKS = 24
 """Above this number of nodes, nodes with similar tracks share one track."""
@@ -60,12 +69,12 @@ class Timeline:
     tracks: tuple[Track, ...]
     ticks: tuple[tuple[float, str], ...]
 
-    def of(self, node: str) -> Track | None:
+    def track_for(self, node: str) -> Track | None:
         """Return the track that shows a node, which may be shared with other nodes."""
         return next((track for track in self.tracks if node == track.lane or node in track.others), None)
 
 
-def timeline_of(story: Story, picture: Picture) -> Timeline:
+def timeline_of(story: RunTimeline, picture: Diagram) -> Timeline:
     """Lay out the timeline of a run. ``picture`` determines which devices are VLANs of one switch."""
     drawn = _TrackBuilder(story, picture)
     tracks = [drawn.track(lane) for lane in story.lanes]
@@ -74,7 +83,7 @@ def timeline_of(story: Story, picture: Picture) -> Timeline:
     return Timeline(tracks=tuple(_merge_similar(tracks)), ticks=tuple(_ticks(story.duration_s)))
 
 
-def by_stream(story: Story) -> dict[tuple[str, str], list[Pair]]:
+def by_stream(story: RunTimeline) -> dict[tuple[str, str], list[Pair]]:
     """Return the sender-receiver pairs, grouped by stream and group address."""
     found: dict[tuple[str, str], list[Pair]] = defaultdict(list)
     for pair in story.pairs:
@@ -83,17 +92,17 @@ def by_stream(story: Story) -> dict[tuple[str, str], list[Pair]]:
 
 
 class _TrackBuilder:
-    def __init__(self, story: Story, picture: Picture) -> None:
+    def __init__(self, story: RunTimeline, picture: Diagram) -> None:
         self._duration_s = story.duration_s or 1.0
         self._groups = {pair.group for pair in story.pairs}
         self._marks: dict[str, list[Mark]] = defaultdict(list)
         for number, event in enumerate(story.events):
             self._marks[event.lane].append(self._mark(number, event))
         lane_of = {device: box.name for box in picture.boxes for device in box.devices}
-        self._known: dict[str, list[Known]] = defaultdict(list)
+        self._known: dict[str, list[StateInterval]] = defaultdict(list)
         for known in story.known:
             self._known[lane_of.get(known.switch, known.switch)].append(known)
-        self._receptions: dict[str, dict[tuple[Heard, ...], None]] = defaultdict(dict)
+        self._receptions: dict[str, dict[tuple[ReceptionInterval, ...], None]] = defaultdict(dict)
         for pair in story.pairs:
             self._receptions[pair.receiver][pair.spans] = None
 
@@ -107,12 +116,12 @@ class _TrackBuilder:
         )
 
     def _bands(self, lane: str) -> Iterator[Band]:
-        for name, fact in (("members", Fact.MEMBER), ("querier", Fact.QUERIER)):
+        for name, fact in (("members", SwitchStateKind.MEMBER), ("querier", SwitchStateKind.QUERIER)):
             spans = (
                 (known.from_s, known.until_s)
                 for known in self._known.get(lane, ())
                 if known.fact is fact
-                and (fact is Fact.QUERIER or not self._groups or known.what in self._groups)
+                and (fact is SwitchStateKind.QUERIER or not self._groups or known.what in self._groups)
             )
             yield from (self._band(name, *span) for span in _merge_intervals(spans))
         for from_s, until_s, reception in _combined_reception(tuple(self._receptions.get(lane, ()))):
@@ -142,7 +151,9 @@ def _merge_intervals(spans: Iterable[tuple[float, float]]) -> list[tuple[float, 
     return found
 
 
-def _combined_reception(patterns: tuple[tuple[Heard, ...], ...]) -> Iterator[tuple[float, float, Reception]]:
+def _combined_reception(
+    patterns: tuple[tuple[ReceptionInterval, ...], ...],
+) -> Iterator[tuple[float, float, Reception]]:
     """Yield a receiver's combined reception over time, given one pattern per sender."""
     moments = sorted({at_s for spans in patterns for span in spans for at_s in (span.from_s, span.until_s)})
     last: tuple[float, float, Reception] | None = None

@@ -37,11 +37,11 @@ def lines(comparison: Comparison) -> tuple[str, ...]:
 def _lines(comparison: Comparison) -> Iterator[str]:
     left, right, first = comparison.left, comparison.right, comparison.first
     if first is not None:
-        yield f"{left} and {right} first differ at {phrases.moment(first.at_s)}: {first.hop}"
+        yield f"{left} and {right} first differ at {phrases.format_time(first.at_s)}: {first.hop}"
         yield from (f"    {line}" for line in _sides(comparison, first))
         for difference in comparison.differences[1 : 1 + _MORE_SHOWN]:
             sides = "; ".join(_sides(comparison, difference))
-            yield f"    then at {phrases.moment(difference.at_s)}: {difference.hop}: {sides}"
+            yield f"    then at {phrases.format_time(difference.at_s)}: {difference.hop}: {sides}"
         if (more := len(comparison.differences) - 1 - _MORE_SHOWN) > 0:
             yield f"    and {phrases.count(more, 'more difference')}"
         yield f"    timing tolerance: {_tolerance(comparison)}"
@@ -59,8 +59,8 @@ def _sides(comparison: Comparison, difference: Difference) -> tuple[str, str]:
 
 def _tolerance(comparison: Comparison) -> str:
     tolerance = comparison.tolerance
-    parts = ", ".join(f"{phrases.moment(seconds)} because {why}" for seconds, why in tolerance.parts)
-    return f"differences of up to {phrases.moment(tolerance.seconds)} are ignored ({parts})"
+    parts = ", ".join(f"{phrases.format_time(seconds)} because {why}" for seconds, why in tolerance.parts)
+    return f"differences of up to {phrases.format_time(tolerance.seconds)} are ignored ({parts})"
 
 
 def as_data(comparison: Comparison) -> dict[str, Any]:

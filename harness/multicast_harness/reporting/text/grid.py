@@ -10,14 +10,14 @@ from collections.abc import Callable
 
 from multicast_harness.analysis.verdicts.model import Matrix
 
-MOST = 16
+MAX_SIZE = 16
 Paint = Callable[[str], str]
 
 
 def lines(matrix: Matrix, paint_wrong: Paint) -> tuple[str, ...]:
     """Return the lines of the matrix with headings. ``paint_wrong`` colours the unexpected cells."""
     senders, receivers = matrix.senders, matrix.receivers
-    if max(len(senders), len(receivers)) > MOST:
+    if max(len(senders), len(receivers)) > MAX_SIZE:
         senders = _chosen(senders, {sender for sender, _ in matrix.wrong})
         receivers = _chosen(receivers, {receiver for _, receiver in matrix.wrong})
     wrong = set(matrix.wrong)
@@ -37,7 +37,7 @@ def lines(matrix: Matrix, paint_wrong: Paint) -> tuple[str, ...]:
 
 
 def _chosen(names: tuple[str, ...], wrong: set[str]) -> tuple[str, ...]:
-    return (tuple(name for name in names if name in wrong) or names)[:MOST]
+    return (tuple(name for name in names if name in wrong) or names)[:MAX_SIZE]
 
 
 def _left_out(matrix: Matrix, senders: tuple[str, ...], receivers: tuple[str, ...]) -> list[str]:

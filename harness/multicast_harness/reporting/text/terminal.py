@@ -12,13 +12,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from multicast_harness.analysis.explanation.text import hop_lines
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.analysis.verdicts.judge import overall
 from multicast_harness.analysis.verdicts.model import Status, Verdict
 from multicast_harness.plan.types.model import ExpectTables, Plan
 from multicast_harness.reporting.text import grid
 from multicast_harness.reporting.text.colour import Painter
-from multicast_harness.scenario.source.duration import taken
+from multicast_harness.scenario.source.duration import format_elapsed
 
 _INDENT = "    "
 
@@ -88,7 +88,7 @@ def summary_line(
     how = " ".join((*((backend,) if backend else ()), f"seed={plan.seed}"))
     painter = Painter(on=colour)
     word = painter.unverified() if unverified else painter.status(status)
-    return f"{plan.name} [{how}]  {word}  {_count(verdicts, status)} in {taken(real_s)}"
+    return f"{plan.name} [{how}]  {word}  {_count(verdicts, status)} in {format_elapsed(real_s)}"
 
 
 def _count(verdicts: tuple[Verdict, ...], status: Status) -> str:
@@ -127,7 +127,7 @@ def _evidence(verdict: Verdict, painter: Painter) -> list[str]:
     if verdict.matrix is not None and verdict.matrix.wrong:
         lines += grid.lines(verdict.matrix, painter.wrong)
     if (first := verdict.first_wrong) is not None:
-        where = f"{first.sender} -> {first.receiver} at {moment(first.at_s)}"
+        where = f"{first.sender} -> {first.receiver} at {format_time(first.at_s)}"
         lines.append(f"first wrong datagram: {where}, {first.what}")
     if verdict.explanation is not None:
         lines += [f"  {line}" for line in hop_lines(verdict.explanation)]

@@ -6,58 +6,58 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from multicast_harness.analysis.explanation import explain
 from multicast_harness.analysis.explanation.model import Explanation
-from multicast_harness.analysis.explanation.network_state import Scene
+from multicast_harness.analysis.explanation.network_state import NetworkState
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import ClusterFormed, ClusterLost, Impaired, Record
-from multicast_harness.analysis.observations.phrases import count, moment, names
+from multicast_harness.analysis.observations.model import ClusterFormed, ClusterLost, HostDisturbance, Record
+from multicast_harness.analysis.observations.phrases import count, format_time, names
 from multicast_harness.analysis.verdicts.judge import overall
 from multicast_harness.analysis.verdicts.model import Status, Verdict, _assumptions_of
-from multicast_harness.net.protocols.totem.effects import Why
+from multicast_harness.net.protocols.totem.effects import GatherReason
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.reporting.timeline.condensing import in_a_row, most_telling
-from multicast_harness.reporting.timeline.device_events import DevicesLog
+from multicast_harness.reporting.timeline.condensing import merge_repetitions, most_informative
+from multicast_harness.reporting.timeline.device_events import DeviceLogs
 from multicast_harness.reporting.timeline.lanes import lane_names, lanes_of
-from multicast_harness.reporting.timeline.model import Event, EventKind, Story
+from multicast_harness.reporting.timeline.model import Event, EventKind, RunTimeline
 from multicast_harness.reporting.timeline.receptions import pairs_of, stream_of
-from multicast_harness.reporting.timeline.summary import Loss, answer, loss_of
-from multicast_harness.reporting.timeline.transitions import event_of, turns_of
+from multicast_harness.reporting.timeline.summary import Loss, headline, loss_of
+from multicast_harness.reporting.timeline.transitions import event_of, reception_changes
 
-MOST_EVENTS = 3000
+MAX_EVENTS = 3000
 """The maximum number of events in a timeline. Beyond this, the least informative events are omitted."""
 _RING_LOSS_REASONS = {
-    Why.STARTED.value: "the node has just started",
-    Why.CONSENSUS_EXPIRED.value: "the consensus timeout expired",
-    Why.TOKEN_LOST.value: "the token was lost",
-    Why.TOKEN_LOST_WHILE_FORMING.value: "the token was lost while a new ring was forming",
-    Why.FAILED_TO_RECEIVE.value: "it failed to receive messages that other nodes received",
-    Why.FOREIGN_MESSAGE.value: "it received a message from another ring",
-    Why.MERGE.value: "it detected another ring to merge with",
-    Why.JOIN.value: "it received a join message from another node",
+    GatherReason.STARTED.value: "the node has just started",
+    GatherReason.CONSENSUS_EXPIRED.value: "the consensus timeout expired",
+    GatherReason.TOKEN_LOST.value: "the token was lost",
+    GatherReason.TOKEN_LOST_WHILE_FORMING.value: "the token was lost while a new ring was forming",
+    GatherReason.FAILED_TO_RECEIVE.value: "it failed to receive messages that other nodes received",
+    GatherReason.FOREIGN_MESSAGE.value: "it received a message from another ring",
+    GatherReason.MERGE.value: "it detected another ring to merge with",
+    GatherReason.JOIN.value: "it received a join message from another node",
 }
 """Display text for the reasons that are stored in run.jsonl."""
 
 
-def tell(
+def build_timeline(
     plan: Plan,
     records: Iterable[Record],
     verdicts: Sequence[Verdict],
     *,
     remarks: tuple[str, ...] = (),
     error: str = "",
-) -> Story:
+) -> RunTimeline:
     """Build the timeline of a run. ``error`` is the reason why an aborted run has no verdicts."""
-    return tell_history(History(records, plan), verdicts, remarks=remarks, error=error)
+    return timeline_from_history(History(records, plan), verdicts, remarks=remarks, error=error)
 
 
-def tell_history(
+def timeline_from_history(
     history: History, verdicts: Sequence[Verdict], *, remarks: tuple[str, ...] = (), error: str = ""
-) -> Story:
+) -> RunTimeline:
     """Build the timeline of a run from records that are already indexed."""
     plan, started = history.plan, history.started
     lanes = lane_names(plan)
-    log = DevicesLog(Scene(history), lanes)
+    log = DeviceLogs(NetworkState(history), lanes)
     pairs = pairs_of(history)
-    turns = turns_of(pairs)
+    turns = reception_changes(pairs)
     happened = [
         *_steps(history, lanes),
         *log.events(),
@@ -65,13 +65,13 @@ def tell_history(
         *_host_impairments(history, lanes),
     ]
     happened += (event_of(turn, lanes) for turn in turns)
-    events, left_out = most_telling(in_a_row(happened), MOST_EVENTS)
-    known = tuple(log.known(history.known_until_s))
+    events, left_out = most_informative(merge_repetitions(happened), MAX_EVENTS)
+    known = tuple(log.state_intervals(history.known_until_s))
     loss = loss_of(pairs, turns)
     wrong = _first_wrong(history, verdicts, loss)
     broke = error or _incomplete(history)
     status = None if error or (broke and not verdicts) else overall(verdicts)
-    return Story(
+    return RunTimeline(
         title=plan.title,
         variant=plan.variant,
         role=plan.role or "",
@@ -81,7 +81,7 @@ def tell_history(
         seed=plan.seed,
         duration_s=plan.duration_s,
         status=status,
-        answer=broke if status is None else answer(verdicts, loss, wrong),
+        answer=broke if status is None else headline(verdicts, loss, wrong),
         lanes=lanes_of(plan),
         events=events,
         left_out=left_out,
@@ -99,9 +99,9 @@ def _incomplete(history: History) -> str:
     if history.complete:
         return ""
     if history.ended is None:
-        return f"the run was killed at {moment(history.last_at_s)}"
+        return f"the run was killed at {format_time(history.last_at_s)}"
     detail = f": {history.ended.detail}" if history.ended.detail else ""
-    return f"the run was {history.ended.status} at {moment(history.ended.at_s)}{detail}"
+    return f"the run was {history.ended.status} at {format_time(history.ended.at_s)}{detail}"
 
 
 def _first_wrong(history: History, verdicts: Sequence[Verdict], loss: Loss | None) -> Explanation | None:
@@ -155,7 +155,7 @@ def _host_impairments(history: History, lanes: dict[str, str]) -> Iterator[Event
         )
 
 
-def _impaired(record: Impaired) -> str:
+def _impaired(record: HostDisturbance) -> str:
     if record.count:
         return f"this host dropped {count(record.count, 'frame')} ({record.what})"
-    return f"this host fell {moment(record.late_s)} behind schedule (in scenario time)"
+    return f"this host fell {format_time(record.late_s)} behind schedule (in scenario time)"

@@ -21,7 +21,7 @@ _MAX_GAP_FACTOR = 3
 """A series of repeated events ends at a gap of more than this many times its average interval."""
 
 
-def in_a_row(events: Iterable[Event]) -> list[Event]:
+def merge_repetitions(events: Iterable[Event]) -> list[Event]:
     """Return the events in time order, with each series of repetitions merged into one event.
 
     Any other kind of event at the same device ends a series, so that readers can see what came before and
@@ -52,7 +52,7 @@ def _continues_series(row: Event, at_s: float) -> bool:
     return at_s - row.last_s <= _MAX_GAP_FACTOR * usual_s
 
 
-def most_telling(events: list[Event], most: int) -> tuple[tuple[Event, ...], int]:
+def most_informative(events: list[Event], most: int) -> tuple[tuple[Event, ...], int]:
     """Return the ``most`` most informative events in their original order, and the number omitted."""
     surplus = len(events) - most
     if surplus <= 0:

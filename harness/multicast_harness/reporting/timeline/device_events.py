@@ -6,24 +6,24 @@ import math
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness.analysis.explanation.network_state import Scene
+from multicast_harness.analysis.explanation.network_state import NetworkState
 from multicast_harness.analysis.observations.model import Igmp, Mode
-from multicast_harness.analysis.observations.phrases import what_changed
+from multicast_harness.analysis.observations.phrases import describe_change
 from multicast_harness.analysis.observations.switch_log import Event as Logged
-from multicast_harness.reporting.timeline.model import Event, EventKind, Fact, Known
+from multicast_harness.reporting.timeline.model import Event, EventKind, StateInterval, SwitchStateKind
 
 _TABLES = {
-    "member": (Fact.MEMBER, EventKind.JOINED, EventKind.FORGOTTEN),
-    "router-port": (Fact.ROUTER_PORT, EventKind.ROUTER_PORT, EventKind.ROUTER_PORT),
-    "querier": (Fact.QUERIER, EventKind.QUERIER, EventKind.QUERIER),
+    "member": (SwitchStateKind.MEMBER, EventKind.JOINED, EventKind.FORGOTTEN),
+    "router-port": (SwitchStateKind.ROUTER_PORT, EventKind.ROUTER_PORT, EventKind.ROUTER_PORT),
+    "querier": (SwitchStateKind.QUERIER, EventKind.QUERIER, EventKind.QUERIER),
 }
 _FLOOD = "flood"
 
 
-class DevicesLog:
+class DeviceLogs:
     """The logs of all switches and routers. ``lanes`` maps each device to its lane."""
 
-    def __init__(self, scene: Scene, lanes: dict[str, str]) -> None:
+    def __init__(self, scene: NetworkState, lanes: dict[str, str]) -> None:
         self._scene = scene
         self._lanes = lanes
         devices = (*scene.switches, *scene.hosts)
@@ -38,15 +38,15 @@ class DevicesLog:
                 event = self._event(device, entry)
                 yield replace(event, text=f"{vlan}{event.text}") if vlan else event
 
-    def known(self, until_s: float) -> Iterator[Known]:
+    def state_intervals(self, until_s: float) -> Iterator[StateInterval]:
         """Yield the state intervals of each device. Entries that are still present last until ``until_s``."""
         for device, log in self._logs.items():
-            since: dict[tuple[Fact, str, str, str], float] = {}
+            since: dict[tuple[SwitchStateKind, str, str, str], float] = {}
             for entry in log:
                 if isinstance(entry, Igmp):
                     continue
                 if isinstance(entry, Mode):
-                    key, present = (Fact.FLOODS, "", "", entry.protocol), _floods(entry)
+                    key, present = (SwitchStateKind.FLOODS, "", "", entry.protocol), _floods(entry)
                 else:
                     fact, _, _ = _TABLES[entry.table]
                     key, present = (
@@ -71,14 +71,14 @@ class DevicesLog:
                 port=entry.port,
             )
         if isinstance(entry, Mode):
-            return Event(at_s=entry.at_s, lane=lane, kind=EventKind.FLOODS, text=what_changed(entry))
+            return Event(at_s=entry.at_s, lane=lane, kind=EventKind.FLOODS, text=describe_change(entry))
         _, came, went = _TABLES[entry.table]
         line = replace(entry, port=self._towards(device, entry.port)) if entry.port else entry
         return Event(
             at_s=entry.at_s,
             lane=lane,
             kind=came if entry.present else went,
-            text=what_changed(line),
+            text=describe_change(line),
             port=entry.port,
         )
 
@@ -117,6 +117,8 @@ def _floods(mode: Mode) -> bool:
     return not mode.snooping or mode.unregistered == _FLOOD
 
 
-def _known(device: str, key: tuple[Fact, str, str, str], from_s: float, until_s: float) -> Known:
+def _known(
+    device: str, key: tuple[SwitchStateKind, str, str, str], from_s: float, until_s: float
+) -> StateInterval:
     fact, port, subject, _ = key
-    return Known(switch=device, fact=fact, from_s=from_s, until_s=until_s, port=port, what=subject)
+    return StateInterval(switch=device, fact=fact, from_s=from_s, until_s=until_s, port=port, what=subject)

@@ -72,7 +72,7 @@ class Event:
     last_s: float | None = None
 
 
-class Fact(Enum):
+class SwitchStateKind(Enum):
     """A kind of state that a switch has for a port or for itself."""
 
     MEMBER = "member"
@@ -83,11 +83,11 @@ class Fact(Enum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Known:
+class StateInterval:
     """A state that a switch had during [from_s, until_s). ``what`` is the group or the querier's address."""
 
     switch: str
-    fact: Fact
+    fact: SwitchStateKind
     from_s: float
     until_s: float
     port: str = ""
@@ -95,7 +95,7 @@ class Known:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Heard:
+class ReceptionInterval:
     """The reception of a stream between one sender and one receiver during [from_s, until_s)."""
 
     from_s: float
@@ -111,11 +111,11 @@ class Pair:
     group: str
     sender: str
     receiver: str
-    spans: tuple[Heard, ...]
+    spans: tuple[ReceptionInterval, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Story:
+class RunTimeline:
     """A run prepared for display.
 
     ``answer`` states the conclusion and its cause. ``wrong`` explains the first datagram that was
@@ -137,7 +137,7 @@ class Story:
     events: tuple[Event, ...]
     left_out: int
     """The number of events omitted because a page cannot show them all."""
-    known: tuple[Known, ...]
+    known: tuple[StateInterval, ...]
     pairs: tuple[Pair, ...]
     verdicts: tuple[Verdict, ...]
     wrong: Explanation | None

@@ -7,13 +7,13 @@ from collections.abc import Iterable, Iterator
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
-from multicast_harness.analysis.observations.spans import Spans, normal
+from multicast_harness.analysis.observations.spans import Spans, normalise
 from multicast_harness.analysis.verdicts import pairs as judged
 from multicast_harness.analysis.verdicts.model import Reception
 from multicast_harness.analysis.verdicts.pairs import Part
 from multicast_harness.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
-from multicast_harness.plan.workloads.probe_replies import answers_of, by_unicast
-from multicast_harness.reporting.timeline.model import Heard, Pair
+from multicast_harness.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
+from multicast_harness.reporting.timeline.model import Pair, ReceptionInterval
 
 _LOST = re.compile(rb"\0+")
 _MAX_GLITCH = 3
@@ -36,7 +36,7 @@ def pairs_of(history: History) -> tuple[Pair, ...]:
 
 def stream_of(plan: Plan, pair: Pair) -> PlanStream:
     """Return the stream that a pair belongs to."""
-    streams = (*plan.streams, *answers_of(plan))
+    streams = (*plan.streams, *all_reply_streams(plan))
     return next(
         stream for stream in streams if _names(plan, stream, pair.receiver) == (pair.stream, pair.group)
     )
@@ -53,11 +53,11 @@ def _tool_pairs(history: History) -> Iterator[Pair]:
     """Yield the reception of the replies that probe tools requested."""
     plan = history.plan
     known_s = min(plan.duration_s, history.known_until_s)
-    for stream in answers_of(plan):
+    for stream in all_reply_streams(plan):
         tool = next(
             candidate
             for candidate in plan.tools
-            if stream.number in {candidate.number, by_unicast(candidate.number)}
+            if stream.number in {candidate.number, unicast_stream_number(candidate.number)}
         )
         settled = first_due(stream, known_s - tool.period_s - tool.uneven_s)
         for sender in stream.senders:
@@ -83,7 +83,7 @@ def _requests(history: History, tool: int, stream: PlanStream, receiver: str, se
         return requests
     reception = history.tools.heard(tool, receiver, stream.cast.value).get(sender)
     figures = None if reception is None else reception.figures
-    return () if figures is None else normal([(1, figures.sent + 1)])
+    return () if figures is None else normalise([(1, figures.sent + 1)])
 
 
 def _stream_pairs(history: History) -> Iterator[Pair]:
@@ -97,7 +97,7 @@ def _stream_pairs(history: History) -> Iterator[Pair]:
             from_s=0.0,
             until_s=min(plan.duration_s, history.known_until_s),
         )
-        known: dict[tuple[tuple[bytes, int, int], ...], tuple[Heard, ...]] = {}
+        known: dict[tuple[tuple[bytes, int, int], ...], tuple[ReceptionInterval, ...]] = {}
         names = {host.name: _names(plan, stream, host.name) for host in plan.hosts}
         for pair in judged.select(history, subject).pairs:
             key = tuple((bytes(row[start:end]), start, end) for row, start, end in pair.parts)
@@ -107,12 +107,16 @@ def _stream_pairs(history: History) -> Iterator[Pair]:
             yield Pair(stream=name, group=group, sender=pair.sender, receiver=pair.receiver, spans=spans)
 
 
-def _spans(stream: PlanStream, parts: Iterable[Part]) -> tuple[Heard, ...]:
+def _spans(stream: PlanStream, parts: Iterable[Part]) -> tuple[ReceptionInterval, ...]:
     runs = _smoothed(tuple(_runs(parts)))
     spans = []
     for index, (start, end, reception) in enumerate(runs):
         until = runs[index + 1][0] if index + 1 < len(runs) else end
-        spans.append(Heard(from_s=stream.sent_at(start), until_s=stream.sent_at(until), reception=reception))
+        spans.append(
+            ReceptionInterval(
+                from_s=stream.sent_at(start), until_s=stream.sent_at(until), reception=reception
+            )
+        )
     return tuple(spans)
 
 

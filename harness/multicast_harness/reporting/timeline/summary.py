@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from itertools import groupby
 
 from multicast_harness.analysis.explanation.model import Explanation
-from multicast_harness.analysis.observations.phrases import moment, names
+from multicast_harness.analysis.observations.phrases import format_time, names
 from multicast_harness.analysis.verdicts.model import Reception, Status, Verdict
 from multicast_harness.analysis.verdicts.phrases import elapsed
 from multicast_harness.plan.types.model import ExpectTables
-from multicast_harness.reporting.timeline.model import Heard, Known, Pair
-from multicast_harness.reporting.timeline.transitions import Turn
+from multicast_harness.reporting.timeline.model import Pair, ReceptionInterval, StateInterval
+from multicast_harness.reporting.timeline.transitions import ReceptionChange
 
 _NUMBERED = re.compile(r"(.*?)([0-9]+)", re.ASCII)
 _SIMULTANEOUS_S = 1.0
@@ -28,16 +28,19 @@ class Loss:
 
     text: str
     pair: Pair
-    span: Heard
+    span: ReceptionInterval
 
 
-def loss_of(pairs: Sequence[Pair], turns: Iterable[Turn]) -> Loss | None:
+def loss_of(pairs: Sequence[Pair], turns: Iterable[ReceptionChange]) -> Loss | None:
     """Return the first interruption of a stream, or else a stream that was missing from the start."""
     return _later_loss(pairs, tuple(turn for turn in turns if turn.worse)) or _initial_loss(pairs)
 
 
-def answer(
-    verdicts: Sequence[Verdict], loss: Loss | None, wrong: Explanation | None, known: Iterable[Known] = ()
+def headline(
+    verdicts: Sequence[Verdict],
+    loss: Loss | None,
+    wrong: Explanation | None,
+    known: Iterable[StateInterval] = (),
 ) -> str:
     """Return the headline of a run: the conclusion, followed by the cause if it is known.
 
@@ -51,7 +54,7 @@ def answer(
     return "All members received every datagram." if loss is None else f"{loss.text}."
 
 
-def reason(found: Explanation, known: Iterable[Known] = ()) -> str:
+def reason(found: Explanation, known: Iterable[StateInterval] = ()) -> str:
     """Return the cause of a datagram's loss. ``known`` is ignored, and is accepted for compatibility."""
     del known
     return found.summary
@@ -71,12 +74,12 @@ def proven_cause(verdict: Verdict) -> str:
     return verdict.cause if is_proven else ""
 
 
-def _later_loss(pairs: Sequence[Pair], worse: Sequence[Turn]) -> Loss | None:
+def _later_loss(pairs: Sequence[Pair], worse: Sequence[ReceptionChange]) -> Loss | None:
     if not worse:
         return None
     first = min(worse, key=lambda turn: (turn.reception is not Reception.NOTHING, turn.at_s))
     alike = [turn for turn in worse if (turn.stream, turn.reception) == (first.stream, first.reception)]
-    receivers = range_of({turn.receiver for turn in alike})
+    receivers = format_names({turn.receiver for turn in alike})
     verb = "stopped receiving" if first.reception is Reception.NOTHING else "lost part of"
     is_simultaneous = alike[-1].at_s - first.at_s <= _SIMULTANEOUS_S
     when = f"{'' if is_simultaneous else ', starting'} after {elapsed(first.at_s)}"
@@ -97,13 +100,13 @@ def _initial_loss(pairs: Sequence[Pair]) -> Loss | None:
         return None
     first = wrong[0]
     alike = [pair for pair in wrong if pair.stream == first.stream]
-    receivers = range_of({pair.receiver for pair in alike})
+    receivers = format_names({pair.receiver for pair in alike})
     later = min(pair.spans[0].until_s for pair in alike)
     nothing = all(pair.spans[0].reception is Reception.NOTHING for pair in alike)
     verb = "did not receive" if nothing else "lost part of"
     text = f'{receivers} {verb} stream "{first.stream}"'
     if nothing and all(len(pair.spans) > 1 for pair in alike):
-        text += f" until {moment(later).replace('.0 s', ' s')} into the run"
+        text += f" until {format_time(later).replace('.0 s', ' s')} into the run"
     return Loss(text=text, pair=first, span=first.spans[0])
 
 
@@ -113,7 +116,7 @@ def _misses_beginning(pair: Pair) -> bool:
     return span.reception is not Reception.ALL and (long or span is last)
 
 
-def range_of(found: Iterable[str]) -> str:
+def format_names(found: Iterable[str]) -> str:
     """Format names in natural order, collapsing consecutive numbers as in ``n2 to n8``."""
     ordered = sorted(found, key=_by_number)
     keys = []

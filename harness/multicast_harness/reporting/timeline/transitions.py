@@ -15,7 +15,7 @@ _SIMULTANEOUS_S = 2.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Turn:
+class ReceptionChange:
     """A change for better or worse in a receiver's reception from some senders of a stream."""
 
     at_s: float
@@ -28,7 +28,7 @@ class Turn:
     """Whether the change affects all of the receiver's senders."""
 
 
-def turns_of(pairs: Iterable[Pair]) -> tuple[Turn, ...]:
+def reception_changes(pairs: Iterable[Pair]) -> tuple[ReceptionChange, ...]:
     """Return the reception changes of all receivers, in time order."""
     senders: dict[tuple[str, str], dict[str, None]] = {}
     found: dict[tuple[str, str, Reception, bool], list[tuple[float, str]]] = {}
@@ -40,7 +40,7 @@ def turns_of(pairs: Iterable[Pair]) -> tuple[Turn, ...]:
                 key = (pair.stream, pair.receiver, after.reception, worse)
                 found.setdefault(key, []).append((after.from_s, pair.sender))
     turns = [
-        Turn(
+        ReceptionChange(
             at_s=at_s,
             stream=stream,
             receiver=receiver,
@@ -69,7 +69,7 @@ def _group_simultaneous(moments: list[tuple[float, str]]) -> Iterator[tuple[floa
         yield first_s, tuple(own)
 
 
-def event_of(turn: Turn, lanes: dict[str, str]) -> Event:
+def event_of(turn: ReceptionChange, lanes: dict[str, str]) -> Event:
     """Convert a reception change to an event in the receiver's lane."""
     of = "" if turn.of_all else f" from {names(turn.senders, 4)}"
     match turn.reception:

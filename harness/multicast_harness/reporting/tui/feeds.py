@@ -13,14 +13,14 @@ from typing import Protocol
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Ended, Record
 from multicast_harness.analysis.observations.record import FILE_NAME, Reader
-from multicast_harness.engine.runner.events import Entered, Event
-from multicast_harness.engine.runner.folder import is_held
+from multicast_harness.engine.runner.events import Event, PhaseEntered
+from multicast_harness.engine.runner.folder import is_locked
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.pool import Pool
 from multicast_harness.engine.runner.session import RunRequest
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.reporting.timeline.builder import tell, tell_history
-from multicast_harness.reporting.timeline.model import Story
+from multicast_harness.reporting.timeline.builder import build_timeline, timeline_from_history
+from multicast_harness.reporting.timeline.model import RunTimeline
 
 _REBUILD_EVERY_S = 0.25
 _MAX_CPU_SHARE = 0.1
@@ -36,7 +36,7 @@ class Feed(Protocol):
     @property
     def plan(self) -> Plan: ...  # noqa: D102
     @property
-    def story(self) -> Story: ...  # noqa: D102
+    def story(self) -> RunTimeline: ...  # noqa: D102
     @property
     def known_s(self) -> float: ...  # noqa: D102
     @property
@@ -49,7 +49,7 @@ class Feed(Protocol):
         ...
 
 
-class Growing:
+class FolderFeed:
     """Follows the folder of a run that another process is writing."""
 
     def __init__(self, plan: Plan, folder: Path) -> None:
@@ -57,7 +57,7 @@ class Growing:
         self.known_s = 0.0
         self.doing = ""
         self.attempt = 1
-        self.story = tell(plan, (), ())
+        self.story = build_timeline(plan, (), ())
         self._folder = folder
         self._reader = Reader(folder / FILE_NAME)
         self._records: list[Record] = []
@@ -66,21 +66,21 @@ class Growing:
 
     def goes_on(self) -> bool:
         """Process new records, and return whether more will follow."""
-        lives = is_held(self._folder)
+        lives = is_locked(self._folder)
         self._records += self._reader.new()
         goes_on = lives and not (self._records and isinstance(self._records[-1], Ended))
         began_s = time.monotonic()
         if len(self._records) > self._records_shown and (began_s >= self._rebuild_at_s or not goes_on):
             self._records_shown = len(self._records)
             history = History(self._records, self.plan)
-            self.story = tell_history(history, ())
+            self.story = timeline_from_history(history, ())
             self.known_s = min(history.known_until_s, self.plan.duration_s)
             took_s = time.monotonic() - began_s
             self._rebuild_at_s = began_s + max(_REBUILD_EVERY_S, took_s / _MAX_CPU_SHARE)
         return goes_on
 
 
-class OwnRun:
+class LabFeed:
     """A lab that is started in order to be watched.
 
     Use it as a context manager, which stops the lab on exit.
@@ -92,26 +92,26 @@ class OwnRun:
         self.doing = "start"
         self.attempt = 0
         self._key = request.plan.name
-        self._empty = tell(request.plan, (), ())
-        self._growing: Growing | None = None
+        self._empty = build_timeline(request.plan, (), ())
+        self._growing: FolderFeed | None = None
         self._pool = Pool(jobs=1, listen=self._listen)
         self._pool.submit(self._key, request)
 
-    def __enter__(self) -> OwnRun:
+    def __enter__(self) -> LabFeed:
         return self
 
     def __exit__(self, *exception: object) -> None:
         self._pool.close()
 
     def _listen(self, event: Event) -> None:
-        if isinstance(event, Entered):
+        if isinstance(event, PhaseEntered):
             self.doing = "" if event.phase == "run" else event.phase
             if event.folder is not None:
-                self._growing = Growing(self.plan, event.folder)
+                self._growing = FolderFeed(self.plan, event.folder)
                 self.attempt += 1
 
     @property
-    def story(self) -> Story:
+    def story(self) -> RunTimeline:
         """The timeline so far."""
         return self._empty if self._growing is None else self._growing.story
 
@@ -122,7 +122,7 @@ class OwnRun:
 
     def goes_on(self) -> bool:
         """Process new events and records, and return whether more will follow."""
-        self.outcome = self._pool.look(self._key, 0.0)
+        self.outcome = self._pool.poll(self._key, 0.0)
         if self._growing is not None:
             self._growing.goes_on()
         return self.outcome is None

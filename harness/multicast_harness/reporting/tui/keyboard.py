@@ -60,10 +60,10 @@ class Keyboard:
         if not select.select([self._descriptor], [], [], timeout_s)[0]:
             return ()
         data = os.read(self._descriptor, _READ_BYTES)
-        return keys_in(data.decode("ascii", "replace")) if data else (Key.QUIT,)
+        return parse_keys(data.decode("ascii", "replace")) if data else (Key.QUIT,)
 
 
-def keys_in(text: str) -> tuple[Key, ...]:
+def parse_keys(text: str) -> tuple[Key, ...]:
     """Parse terminal input into keys, skipping anything that is not recognised."""
     found: list[Key] = []
     while text:

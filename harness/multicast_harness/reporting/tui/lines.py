@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness.analysis.observations.phrases import moment
-from multicast_harness.reporting.timeline.model import Event, EventKind, Story
+from multicast_harness.analysis.observations.phrases import format_time
+from multicast_harness.reporting.timeline.model import Event, EventKind, RunTimeline
 
 _SETTLES_S = 5.0
 """The time needed to determine whether a loss is transient or lasting."""
@@ -19,9 +19,9 @@ def printable(text: str) -> str:
 
 def line(event: Event) -> str:
     """Return an event as a line: ``260.0 s  sw1: p2 (to n2) is no longer a member of 239.192.3.20``."""
-    often = "" if event.last_s is None else f" ({event.count} times, last at {moment(event.last_s)})"
+    often = "" if event.last_s is None else f" ({event.count} times, last at {format_time(event.last_s)})"
     where = f"{event.lane}: " if event.lane else ""
-    return printable(f"{moment(event.at_s):>9}  {where}{event.text}{often}")
+    return printable(f"{format_time(event.at_s):>9}  {where}{event.text}{often}")
 
 
 class Lines:
@@ -30,7 +30,7 @@ class Lines:
     def __init__(self) -> None:
         self._printed: set[tuple[float, str, EventKind, str]] = set()
 
-    def new(self, story: Story, until_s: float) -> Iterator[str]:
+    def new(self, story: RunTimeline, until_s: float) -> Iterator[str]:
         """Yield the lines of events that are final and have not been yielded before."""
         for event in story.events:
             settled_s = until_s - _SETTLES_S if event.kind in _RECEIVER_EVENTS else until_s

@@ -14,12 +14,18 @@ from rich.progress_bar import ProgressBar
 from rich.table import Table
 from rich.text import Text
 
-from multicast_harness.analysis.observations.phrases import moment
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.analysis.verdicts.model import Matrix
 from multicast_harness.reporting.text import grid
-from multicast_harness.reporting.timeline.model import EventKind, Story
+from multicast_harness.reporting.timeline.model import EventKind, RunTimeline
 from multicast_harness.reporting.tui.lines import line, printable
-from multicast_harness.reporting.tui.snapshot import Ports, SwitchState, hearing_at, last_events, switches_at
+from multicast_harness.reporting.tui.snapshot import (
+    Ports,
+    SwitchState,
+    last_events,
+    reception_at,
+    switches_at,
+)
 
 _COLOURS = {
     EventKind.LOST: "red",
@@ -38,7 +44,7 @@ _FRAME = 2
 class Frame:
     """The screen for a run at one point in time. ``pace`` is the playback speed, or 0 if paused."""
 
-    story: Story
+    story: RunTimeline
     ports: Ports
     at_s: float
     pace: float
@@ -63,7 +69,7 @@ class Frame:
         story = self.story
         how = "paused" if not self.pace else "live" if self.live else f"{self.pace:g}x speed"
         state = self.doing or how
-        where = f"{moment(self.at_s)} of {moment(story.duration_s)}"
+        where = f"{format_time(self.at_s)} of {format_time(story.duration_s)}"
         title = _text(f"{story.title} :: {story.variant}", "bold")
         bar = Table.grid(expand=True)
         bar.add_row(ProgressBar(total=story.duration_s or 1, completed=min(self.at_s, story.duration_s)))
@@ -84,7 +90,7 @@ class Frame:
         return table
 
     def _reception(self) -> RenderableType:
-        return Columns([_matrix(stream, matrix) for stream, matrix in hearing_at(self.story, self.at_s)])
+        return Columns([_matrix(stream, matrix) for stream, matrix in reception_at(self.story, self.at_s)])
 
     def _events(self, room: int) -> RenderableType:
         events = last_events(self.story, self.at_s, room)

@@ -8,8 +8,14 @@ from dataclasses import dataclass
 from multicast_harness.analysis.verdicts.model import Matrix, Reception
 from multicast_harness.plan.resolve.device_names import owner_of
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.reporting.timeline.model import Event, Fact, Known, Pair, Story
-from multicast_harness.reporting.timeline.summary import range_of
+from multicast_harness.reporting.timeline.model import (
+    Event,
+    Pair,
+    RunTimeline,
+    StateInterval,
+    SwitchStateKind,
+)
+from multicast_harness.reporting.timeline.summary import format_names
 
 _SEEK_MARGIN_S = 0.05
 """An event within this many seconds of the current position is skipped when seeking to the next change."""
@@ -40,41 +46,41 @@ class Ports:
         return self._peers.get((switch, port)) or port
 
 
-def switches_at(story: Story, ports: Ports, at_s: float) -> tuple[SwitchState, ...]:
+def switches_at(story: RunTimeline, ports: Ports, at_s: float) -> tuple[SwitchState, ...]:
     """Return the state of every switch at the given time."""
-    known: dict[str, list[Known]] = {name: [] for name in ports.switches}
+    known: dict[str, list[StateInterval]] = {name: [] for name in ports.switches}
     for state in story.known:
         if state.switch in known and _holds(state, at_s):
             known[state.switch].append(state)
     return tuple(_switch(name, own, ports) for name, own in known.items())
 
 
-def _holds(state: Known, at_s: float) -> bool:
+def _holds(state: StateInterval, at_s: float) -> bool:
     return state.from_s <= at_s < state.until_s
 
 
-def _switch(name: str, known: Iterable[Known], ports: Ports) -> SwitchState:
+def _switch(name: str, known: Iterable[StateInterval], ports: Ports) -> SwitchState:
     members: dict[str, list[str]] = {}
-    of: dict[Fact, list[str]] = {fact: [] for fact in Fact}
+    of: dict[SwitchStateKind, list[str]] = {fact: [] for fact in SwitchStateKind}
     for state in known:
-        if state.fact is Fact.MEMBER:
+        if state.fact is SwitchStateKind.MEMBER:
             members.setdefault(state.what, []).append(
                 ports.peer(name, state.port) if state.port else "no ports"
             )
-        elif state.fact is Fact.QUERIER:
+        elif state.fact is SwitchStateKind.QUERIER:
             of[state.fact].append(state.what if not state.port else ports.peer(name, state.port))
         else:
             of[state.fact].append(ports.peer(name, state.port))
     return SwitchState(
         name=name,
-        members=tuple((group, range_of(set(own))) for group, own in sorted(members.items())),
-        router_ports=range_of(set(of[Fact.ROUTER_PORT])),
-        querier=range_of(set(of[Fact.QUERIER])),
-        floods=bool(of[Fact.FLOODS]),
+        members=tuple((group, format_names(set(own))) for group, own in sorted(members.items())),
+        router_ports=format_names(set(of[SwitchStateKind.ROUTER_PORT])),
+        querier=format_names(set(of[SwitchStateKind.QUERIER])),
+        floods=bool(of[SwitchStateKind.FLOODS]),
     )
 
 
-def hearing_at(story: Story, at_s: float) -> Iterator[tuple[str, Matrix]]:
+def reception_at(story: RunTimeline, at_s: float) -> Iterator[tuple[str, Matrix]]:
     """Yield the reception matrix of each stream at the given time."""
     streams: dict[str, dict[tuple[str, str], Reception]] = {}
     for pair in story.pairs:
@@ -110,7 +116,7 @@ def _reception(pair: Pair, at_s: float) -> Reception:
     return found
 
 
-def next_change(story: Story, at_s: float, *, forward: bool) -> float:
+def next_change(story: RunTimeline, at_s: float, *, forward: bool) -> float:
     """Return the time of the next or previous non-repeating event, or else the end or start of the run."""
     moments = [event.at_s for event in story.events if event.count == 1 and event.at_s > 0]
     if forward:
@@ -118,6 +124,6 @@ def next_change(story: Story, at_s: float, *, forward: bool) -> float:
     return max((time_s for time_s in moments if time_s < at_s - _SEEK_MARGIN_S), default=0.0)
 
 
-def last_events(story: Story, at_s: float, most: int) -> tuple[Event, ...]:
+def last_events(story: RunTimeline, at_s: float, most: int) -> tuple[Event, ...]:
     """Return the most recent events up to the given time, oldest first."""
     return tuple(event for event in story.events if event.at_s <= at_s)[-most:] if most > 0 else ()

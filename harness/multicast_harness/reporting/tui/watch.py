@@ -10,7 +10,7 @@ from rich.live import Live
 
 from multicast_harness._terminal import raw_output
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.reporting.timeline.model import Story
+from multicast_harness.reporting.timeline.model import RunTimeline
 from multicast_harness.reporting.tui.feeds import Feed
 from multicast_harness.reporting.tui.keyboard import Key, Keyboard
 from multicast_harness.reporting.tui.lines import Lines
@@ -32,7 +32,7 @@ def pace_for(duration_s: float) -> float:
 class Player:
     """The immutable playback state of a recorded run. Key presses and elapsed time produce new states."""
 
-    story: Story
+    story: RunTimeline
     at_s: float = 0.0
     pace: float = 1.0
     paused: bool = False
@@ -72,7 +72,7 @@ class Player:
         return replace(self, at_s=min(max(at_s, 0.0), self.story.duration_s))
 
 
-def play(plan: Plan, story: Story, keyboard: Keyboard, pace: float) -> None:
+def play(plan: Plan, story: RunTimeline, keyboard: Keyboard, pace: float) -> None:
     """Play a recorded run until the user quits."""
     player, ports = Player(story=story, pace=pace), Ports(plan)
     with raw_output(), Live(screen=True, auto_refresh=False) as live:
@@ -112,7 +112,7 @@ def follow(feed: Feed, keyboard: Keyboard) -> bool:
     return True
 
 
-def follow_plainly(feed: Feed, say: Callable[[str], None]) -> None:
+def follow_as_text(feed: Feed, say: Callable[[str], None]) -> None:
     """Print each event of a run once, as it occurs."""
     lines, attempt = Lines(), 1
     while feed.goes_on():
@@ -122,10 +122,10 @@ def follow_plainly(feed: Feed, say: Callable[[str], None]) -> None:
         for line in lines.new(feed.story, feed.known_s):
             say(line)
         time.sleep(_POLL_S)
-    say_all(feed.story, say, lines)
+    print_remaining(feed.story, say, lines)
 
 
-def say_all(story: Story, say: Callable[[str], None], lines: Lines | None = None) -> None:
+def print_remaining(story: RunTimeline, say: Callable[[str], None], lines: Lines | None = None) -> None:
     """Print the events of a finished run that have not been printed yet."""
     for line in (lines or Lines()).new(story, float("inf")):
         say(line)

@@ -8,9 +8,9 @@ from pathlib import Path
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.scenario.cluster_config import cluster_conf, corosync_conf
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
-from multicast_harness.scenario.source.decoding import as_typed, decode
+from multicast_harness.scenario.source.decoding import decode, normalise_pasted_text
 
-MOST_BYTES = 1_000_000
+MAX_BYTES = 1_000_000
 """The maximum file size. A cluster of 384 nodes needs a tenth of it."""
 _XML = re.compile(r"<\?xml\b[^>]*>|<!DOCTYPE\b|<cluster\b")
 _TYPOGRAPHIC = str.maketrans({**dict.fromkeys("\u201c\u201d\u201e\u201f\u2033", '"'), "\u2013": "-"})
@@ -28,9 +28,9 @@ def read_file(file: Path) -> ClusterConfig:
 
 def read(data: bytes | str, file: Path) -> ClusterConfig:
     """Parse a configuration. ``file`` is only used in error locations. Raises ScenarioError."""
-    if len(data) > MOST_BYTES:
+    if len(data) > MAX_BYTES:
         message = (
-            f"the file is larger than {MOST_BYTES:,} bytes, which is too large for a cluster configuration"
+            f"the file is larger than {MAX_BYTES:,} bytes, which is too large for a cluster configuration"
         )
         raise ScenarioError((Problem(file=file, line=1, column=1, message=message),))
     try:
@@ -44,7 +44,7 @@ def read(data: bytes | str, file: Path) -> ClusterConfig:
 
 def _normalize(text: str) -> tuple[str, bool]:
     """Return the text without the artefacts of pasting, and whether it is XML. Line numbers are kept."""
-    text = as_typed(text.replace("\r\n", "\n").replace("\r", "\n"))
+    text = normalise_pasted_text(text.replace("\r\n", "\n").replace("\r", "\n"))
     xml = _from_first_element(text.translate(_TYPOGRAPHIC))
     return xml or text, bool(xml)
 

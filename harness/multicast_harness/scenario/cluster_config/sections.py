@@ -12,9 +12,9 @@ from pathlib import Path
 
 from multicast_harness.errors import Problem
 
-LONGEST_LINE = 510
+MAX_LINE_BYTES = 510
 """Corosync reads lines into a 512-byte buffer."""
-DEEPEST = 20
+MAX_DEPTH = 20
 """The maximum nesting depth of sections. Corosync itself uses four levels."""
 
 
@@ -57,8 +57,8 @@ def parse(text: str, file: Path, problems: list[Problem]) -> Section:
         if not words or words.startswith("#"):
             continue
         refusal = _read(words, opened, number, column)
-        if len(line.encode()) > LONGEST_LINE:
-            refusal = f"the line is longer than corosync's limit of {LONGEST_LINE} bytes"
+        if len(line.encode()) > MAX_LINE_BYTES:
+            refusal = f"the line is longer than corosync's limit of {MAX_LINE_BYTES} bytes"
         if refusal:
             problems.append(Problem(file=file, line=number, column=column, message=refusal))
     for section in opened[1:]:
@@ -87,9 +87,10 @@ def _read(words: str, opened: list[Section], number: int, column: int) -> str:
 
 def _open(words: str, opened: list[Section], number: int, column: int) -> str:
     """Parse a section header. Return an error message if corosync would reject it, or "" otherwise."""
-    if len(opened) > DEEPEST:
+    if len(opened) > MAX_DEPTH:
         return (
-            f'sections are nested more than {DEEPEST} levels deep; a closing "}}" is missing above this line'
+            f"sections are nested more than {MAX_DEPTH} levels deep; "
+            'a closing "}}" is missing above this line'
         )
     name, _, rest = words.partition("{")
     name = name.rstrip(" \t:")

@@ -14,7 +14,7 @@ from multicast_harness.scenario.profiles.kernels import renamed
 from multicast_harness.scenario.profiles.model import (
     BehaviourClass,
     DataPlane,
-    Habits,
+    PlatformQuirks,
     Profile,
     Provenance,
     QuerierDefaults,
@@ -27,7 +27,7 @@ __all__ = [
     "SUFFIX",
     "BehaviourClass",
     "DataPlane",
-    "Habits",
+    "PlatformQuirks",
     "Profile",
     "Provenance",
     "QuerierDefaults",

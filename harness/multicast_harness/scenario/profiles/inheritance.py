@@ -1,7 +1,7 @@
 """Profile inheritance: a profile takes every value that its file omits from its base.
 
 Values that the RFCs derive from other settings are recomputed when the derived profile changes those
-settings, just as when a scenario changes them (see ``adapted``).
+settings, just as when a scenario changes them (see ``update_derived``).
 """
 
 from __future__ import annotations
@@ -11,13 +11,13 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 from typing import Any
 
-from multicast_harness.net.protocols.querier_times import adapted
+from multicast_harness.net.protocols.querier_times import update_derived
 from multicast_harness.scenario.profiles.model import DERIVED, Profile, Provenance
 
 _NO_ADDRESS = IPv4Address(0)
 
 
-def heir(
+def derive_profile(
     base: Profile, own: Mapping[str, Any], querier: Mapping[str, Any], provenance: Sequence[Provenance]
 ) -> Profile:
     """Return ``base`` with the fields in ``own`` and the querier fields in ``querier`` overridden.
@@ -30,7 +30,7 @@ def heir(
     profile = replace(base, **own, querier_defaults=defaults, provenance=tuple(origins.values()))
     fixed = profile.fixed | {DERIVED[setting] for setting in written if setting in DERIVED}
     before, after = (source.querier_config(address=_NO_ADDRESS, mac=b"") for source in (base, profile))
-    followed = adapted(before, after, fixed)
+    followed = update_derived(before, after, fixed)
     return replace(
         profile,
         last_member_count=followed.last_member_count,

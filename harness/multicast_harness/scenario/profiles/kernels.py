@@ -24,7 +24,7 @@ _BACKPORTS: Mapping[Version, str] = {
     (3, 10): "the 3.10.0 kernel of RHEL 7 and CentOS 7",
 }
 """For versions whose kernels differ, a description of the kernels that flood without a querier."""
-FORMER: Mapping[str, tuple[str, str]] = {
+RENAMED_PROFILES: Mapping[str, tuple[str, str]] = {
     "linux-3.11": (
         "linux-3.9",
         (
@@ -37,7 +37,7 @@ FORMER: Mapping[str, tuple[str, str]] = {
 """Maps each former name, which scenario files may still use, to its current name and a warning."""
 
 
-def advice(name: str) -> str:
+def suggest_kernel_profile(name: str) -> str:
     """Return an error message suffix that suggests a profile for a name like ``linux-3.16``.
 
     Return "" if the name is not a kernel version.
@@ -59,4 +59,4 @@ def advice(name: str) -> str:
 
 def renamed(name: str) -> str:
     """Return the warning for a former profile name, or "" for any other name."""
-    return FORMER[name][1] if name in FORMER else ""
+    return RENAMED_PROFILES[name][1] if name in RENAMED_PROFILES else ""

@@ -28,13 +28,13 @@ from multicast_harness.net.protocols.snooping_config import (
     RelayTo,
     TopologyChange,
 )
-from multicast_harness.scenario.profiles.inheritance import heir
-from multicast_harness.scenario.profiles.kernels import FORMER, advice
+from multicast_harness.scenario.profiles.inheritance import derive_profile
+from multicast_harness.scenario.profiles.kernels import RENAMED_PROFILES, suggest_kernel_profile
 from multicast_harness.scenario.profiles.model import (
     DERIVED,
     BehaviourClass,
     DataPlane,
-    Habits,
+    PlatformQuirks,
     Profile,
     Provenance,
     QuerierDefaults,
@@ -45,7 +45,7 @@ from multicast_harness.scenario.source import duration as durations
 FOLDER = Path(__file__).parent
 SUFFIX = ".profile.yaml"
 """The file name suffix of custom profiles. Built-in profiles are named ``NAME.yaml``."""
-MOST_GROUPS = 1_000_000
+MAX_GROUPS = 1_000_000
 """An upper bound that exceeds the table size of any switch."""
 
 _MUST_BE_EMULATED = "a custom profile must use the emulated data plane; "
@@ -123,7 +123,7 @@ IDENTITY: Table = {
     "about": ("about", _string),
     "class": ("behaviour_class", _one_of(BehaviourClass)),
     "data_plane": ("data_plane", _one_of(DataPlane)),
-    "habits": ("habits", _one_of(Habits)),
+    "habits": ("habits", _one_of(PlatformQuirks)),
 }
 
 SETTINGS: Table = {
@@ -144,8 +144,8 @@ SETTINGS: Table = {
     "source_filtering": ("source_filtering", on_off),
     "any_source_in_ssm": ("any_source_in_ssm", _true_false),
     "floods_link_groups": ("floods_link_groups", _true_false),
-    "most_groups": ("most_groups", _integer(0, MOST_GROUPS)),
-    "most_groups_per_port": ("most_groups_per_port", _integer(0, MOST_GROUPS)),
+    "most_groups": ("most_groups", _integer(0, MAX_GROUPS)),
+    "most_groups_per_port": ("most_groups_per_port", _integer(0, MAX_GROUPS)),
     "above_most_groups": ("above_most_groups", _one_of(GroupLimit)),
     "checks": ("checks", ListOf(_one_of(HeaderCheck))),
     "router_port_interval": ("router_port_interval_s", _seconds),
@@ -191,9 +191,9 @@ def load(name: str) -> Profile:
 def _shipped(name: str) -> Path:
     """Return the file of a built-in profile. Raises ValueError, with a suggestion, for an unknown name."""
     known = names()
-    name, _ = FORMER.get(name, (name, ""))
+    name, _ = RENAMED_PROFILES.get(name, (name, ""))
     if name not in known:
-        meant = advice(name) or closest(name, known) or f"; available: {', '.join(known)}"
+        meant = suggest_kernel_profile(name) or closest(name, known) or f"; available: {', '.join(known)}"
         message = f'unknown profile "{name}"{meant}'
         raise ValueError(message)
     return FOLDER / f"{name}.yaml"
@@ -246,7 +246,7 @@ def _read(path: Path, heirs: tuple[Path, ...]) -> Profile:
         )
     own = {"data_plane": DataPlane.EMULATED, **identity, **settings}
     try:
-        return heir(base, own, querier, checker.provenance)
+        return derive_profile(base, own, querier, checker.provenance)
     except ValueError as error:
         where = (root.get("querier_defaults") or root).where
         raise ScenarioError((where.problem(str(error)),)) from error

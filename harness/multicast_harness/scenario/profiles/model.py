@@ -68,8 +68,8 @@ class DataPlane(Enum):
         return "emulated" if self is DataPlane.EMULATED else "native"
 
 
-class Habits(Enum):
-    """The measured quirks that a platform has in addition to its settings (docs/internals/kernel-quirks.md)."""
+class PlatformQuirks(Enum):
+    """The measured quirks of a platform, beyond its settings (docs/internals/kernel-quirks.md)."""
 
     NONE = "none"
     LINUX_BRIDGE = "linux-bridge"
@@ -96,7 +96,7 @@ class Provenance:
     line: int = field(default=0, compare=False)
 
     @property
-    def standing(self) -> str:
+    def verification_status(self) -> str:
         """A label for the confidence in the value: verified, not verified, or inherited."""
         if self.inherited_from:
             return f"inherited from {self.inherited_from}"
@@ -137,7 +137,7 @@ class Profile:
     about: str
     behaviour_class: BehaviourClass
     data_plane: DataPlane
-    habits: Habits
+    habits: PlatformQuirks
     snooping: bool
     mld_snooping: bool
     querier: bool

@@ -56,7 +56,7 @@ def _encoding(data: bytes) -> str:
     return "utf-8-sig"
 
 
-def as_typed(text: str) -> str:
+def normalise_pasted_text(text: str) -> str:
     """Undo the unambiguous changes that a web page or word processor made to YAML text.
 
     No-break spaces and typographic hyphens are converted to ASCII, and invisible characters are removed. An
@@ -90,18 +90,18 @@ def unquoted(text: str) -> str | None:
     return None
 
 
-def left_open(text: str) -> str:
+def describe_unclosed_quote(text: str) -> str:
     """Describe the unclosed typographic quote in ``text``. Return "" if there is none."""
     signs = [sign for sign in text if sign in _DOUBLE]
-    return in_words(signs[-1]) if len(signs) % 2 else ""
+    return describe_character(signs[-1]) if len(signs) % 2 else ""
 
 
 def closing(text: str) -> str:
     """Describe the last typographic quote in ``text``. Return "" if there is none."""
     signs = [sign for sign in text if sign in _DOUBLE + _SINGLE]
-    return in_words(signs[-1]) if signs else ""
+    return describe_character(signs[-1]) if signs else ""
 
 
-def in_words(sign: str) -> str:
+def describe_character(sign: str) -> str:
     """Format a lookalike character together with its code point."""
     return f'"{sign}" (U+{ord(sign):04X})'

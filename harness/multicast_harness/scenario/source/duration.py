@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 
-LONGEST_S = 366 * 86400.0
+MAX_DURATION_S = 366 * 86400.0
 """One year. Anything longer is assumed to be a typo, as the longest default protocol timer is 260 s."""
 
 _DURATION = re.compile(r"(?P<number>[0-9]+(?:\.[0-9]+)?)(?P<unit>ms|s|m|h)")
@@ -29,7 +29,7 @@ def parse(value: object) -> float:
         raise ValueError(_error_message(text, _advice(text)))
     number, unit = float(match["number"]), match["unit"]
     seconds = number / 1000 if unit == "ms" else number * _SECONDS[unit]
-    if seconds > LONGEST_S:
+    if seconds > MAX_DURATION_S:
         raise ValueError(_error_message(text, "the maximum is one year"))
     return seconds
 
@@ -41,7 +41,7 @@ def text(seconds: float) -> str:
     return f"{_plain(seconds)} s"
 
 
-def taken(seconds: float) -> str:
+def format_elapsed(seconds: float) -> str:
     """Format an elapsed time to two significant digits or whole seconds: ``15 ms``, ``3.1 s``, ``301 s``."""
     if 0.00001 <= seconds < 0.0995:
         return f"{seconds * 1000:.2g} ms"

@@ -20,7 +20,14 @@ import yaml
 
 from multicast_harness._terminal import strip_controls
 from multicast_harness.errors import Problem, ScenarioError
-from multicast_harness.scenario.source.decoding import OPENING, as_typed, closing, decode, left_open, unquoted
+from multicast_harness.scenario.source.decoding import (
+    OPENING,
+    closing,
+    decode,
+    describe_unclosed_quote,
+    normalise_pasted_text,
+    unquoted,
+)
 from multicast_harness.scenario.source.node import FilePosition, Mapping, Node, Scalar, ScalarValue, Sequence
 
 MAX_BYTES = 1_000_000
@@ -96,7 +103,7 @@ def parse(text: str, file: Path) -> Node:
     start = FilePosition(file=file, line=1, column=1)
     if len(text) > MAX_BYTES or len(text.encode("utf-8", errors="replace")) > MAX_BYTES:
         raise ScenarioError((_too_large(start),))
-    text = as_typed(text)
+    text = normalise_pasted_text(text)
     unprintable = _UNPRINTABLE.search(text)
     if unprintable is not None:
         place = _at_end_of(text[: unprintable.start()], file)
@@ -164,7 +171,7 @@ def _syntax(error: yaml.MarkedYAMLError, text: str, start: FilePosition) -> Prob
     sign = (
         closing(text[mark.index :].partition("\n")[0])
         if mark is not None and mark is began
-        else left_open(line)
+        else describe_unclosed_quote(line)
     )
     return where.problem(f"{message}; {sign} {_TYPOGRAPHIC_QUOTE}" if sign else message)
 
@@ -243,7 +250,12 @@ class _Builder:
             return Scalar(value=text, text=text, where=where)
         if not text.isascii() and (inner := unquoted(text)) is not None:
             return Scalar(value=inner, text=inner, where=where)
-        if self._open and self._open[-1].flow and text[:1] in OPENING and (sign := left_open(text)):
+        if (
+            self._open
+            and self._open[-1].flow
+            and text[:1] in OPENING
+            and (sign := describe_unclosed_quote(text))
+        ):
             self._add_error(
                 where, f"{sign} {_TYPOGRAPHIC_QUOTE}"
             )  # it was split at a comma, and the rest is not a key

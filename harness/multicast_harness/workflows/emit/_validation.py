@@ -11,8 +11,8 @@ from pydantic_core import ErrorDetails
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.scenario.source import Node, closest, find, to_data
 from multicast_harness.scenario.source.node import FilePosition, path_of
-from multicast_harness.workflows.emit.model import Kind, Platform, Way
-from multicast_harness.workflows.emit.substitution import GENERAL_FIELDS, places
+from multicast_harness.workflows.emit.model import Kind, Platform, Procedure
+from multicast_harness.workflows.emit.substitution import GENERAL_FIELDS, template_fields
 
 _TIME_FIELDS = {"seconds", "hundredths"}
 _EXTRA_FIELDS = {
@@ -59,7 +59,7 @@ def _schema_problem(tree: Node, details: ErrorDetails) -> Problem:
         case "missing":
             return _position(tree, loc[:-1]).problem(f'the required key "{key}" is missing')
         case "unexpected_keyword_argument":
-            known = (field.name for field in fields(Platform if len(loc) == 1 else Way))
+            known = (field.name for field in fields(Platform if len(loc) == 1 else Procedure))
             return _position(tree, loc, key=True).problem(f'unknown key "{key}"{closest(key, known)}')
         case "enum":
             hint = closest(key, map(str, Kind)) or f"; available changes: {', '.join(Kind)}"
@@ -94,6 +94,6 @@ def _reference_problems(platform: Platform, tree: Node, *, is_host: bool) -> Ite
 def _field_problems(
     tree: Node, loc: Sequence[str | int], text: str, available: Set[str]
 ) -> Iterator[Problem]:
-    for name in places(text) - available:
+    for name in template_fields(text) - available:
         hint = closest(name, available) or f"; available fields: {', '.join(sorted(available))}"
         yield _position(tree, loc).problem(f'unknown template field "{{{name}}}"{hint}')

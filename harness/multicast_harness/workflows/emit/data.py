@@ -7,10 +7,10 @@ from pathlib import Path
 
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.scenario.profiles import is_file, renamed
-from multicast_harness.scenario.profiles.kernels import FORMER
+from multicast_harness.scenario.profiles.kernels import RENAMED_PROFILES
 from multicast_harness.scenario.source import read
 from multicast_harness.workflows.emit._validation import validate
-from multicast_harness.workflows.emit.model import Kind, Platform, Way
+from multicast_harness.workflows.emit.model import Kind, Platform, Procedure
 
 FOLDER = Path(__file__).parent / "platforms"
 HOST = "linux-host"
@@ -34,7 +34,7 @@ def platform(name: str) -> Platform:
     return validate(name, read(FOLDER / f"{name}.yaml"), is_host=name == HOST)
 
 
-def required_ways(name: str, kind: Kind) -> tuple[Way, ...]:
+def required_ways(name: str, kind: Kind) -> tuple[Procedure, ...]:
     """Return the methods for a change that a platform must define. Raises ScenarioError if it has none."""
     ways = platform(name).ways(kind)
     if not ways:
@@ -43,11 +43,11 @@ def required_ways(name: str, kind: Kind) -> tuple[Way, ...]:
     return ways
 
 
-def of_profile(profile: str, *, vlans: bool = False) -> Platform | None:
+def platform_for_profile(profile: str, *, vlans: bool = False) -> Platform | None:
     """Return the platform for a switch profile, or None if the profile has no command templates."""
     if is_file(profile):
         return None
-    name = FORMER[profile][0] if renamed(profile) else profile
+    name = RENAMED_PROFILES[profile][0] if renamed(profile) else profile
     found = [candidate for candidate in map(platform, names()) if name in candidate.profiles]
     return next(
         (candidate for candidate in found if candidate.of_vlans == vlans), found[0] if found else None

@@ -10,20 +10,20 @@ from multicast_harness.scenario.network import Network, Nodes
 from multicast_harness.scenario.tools import CorosyncUse
 from multicast_harness.workflows.emit import data
 from multicast_harness.workflows.emit.model import Kind
-from multicast_harness.workflows.emit.network import Part, changed, numbered
-from multicast_harness.workflows.emit.steps import Step, Steps, made_of
-from multicast_harness.workflows.emit.substitution import Filling
+from multicast_harness.workflows.emit.network import DeviceCommands, commands_for_changes, device_names
+from multicast_harness.workflows.emit.steps import Step, Steps, build_step
+from multicast_harness.workflows.emit.substitution import TemplateValues
 
 
-def lines_between(before: Scenario, after: Scenario, other: str = "") -> tuple[Part, ...]:
+def commands_between(before: Scenario, after: Scenario, other: str = "") -> tuple[DeviceCommands, ...]:
     """Return the commands for all differences between two scenarios that have the same devices.
 
     ``other`` is the platform to use for switches whose profile has no platform.
     """
-    return (*changed(before.network, after.network, other), *_changed_hosts(before, after))
+    return (*commands_for_changes(before.network, after.network, other), *_changed_hosts(before, after))
 
 
-def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[Part]:
+def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[DeviceCommands]:
     """Yield the commands for the nodes and clusters that differ, grouping nodes with identical steps."""
     alike: list[tuple[tuple[Step, ...], list[str]]] = []
     for name, nodes in after.network.nodes.items():
@@ -31,11 +31,11 @@ def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[Part]:
         names = next((names for known, names in alike if known == steps), None)
         if names is None:
             alike.append((steps, names := []))
-        names.extend(numbered(name, nodes.count))
+        names.extend(device_names(name, nodes.count))
     for section in ("switches", "bridges"):
         for name, switch in getattr(after.network, section).items():
             if steps := tuple(_of_bond(getattr(before.network, section)[name].bond, switch.bond)):
-                alike.append((steps, list(numbered(name, switch.count))))
+                alike.append((steps, list(device_names(name, switch.count))))
     for steps, names in alike:
         if steps:
             yield _part(tuple(names), data.HOST, steps)
@@ -52,9 +52,11 @@ def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[Part]:
 
 def _part(
     devices: tuple[str, ...], platform: str, steps: tuple[Step, ...], without: tuple[str, ...] = ()
-) -> Part:
+) -> DeviceCommands:
     found = data.platform(platform)
-    return Part(devices=devices, title=found.title, platform=found, steps=Steps(steps=steps, without=without))
+    return DeviceCommands(
+        devices=devices, title=found.title, platform=found, steps=Steps(steps=steps, without=without)
+    )
 
 
 def _of_nodes(before: Network, after: Network, old: Nodes, new: Nodes) -> Iterator[Step]:
@@ -117,4 +119,6 @@ def _of_cluster(old: object, new: object) -> Iterator[Step]:
 
 def _step(platform: str, kind: Kind, values: dict[str, str], description: str) -> Step:
     found = data.platform(platform)
-    return made_of(found, data.required_ways(platform, kind), Filling(values=values), kind, description)
+    return build_step(
+        found, data.required_ways(platform, kind), TemplateValues(values=values), kind, description
+    )

@@ -69,7 +69,7 @@ OPPOSITE = dict(_PAIRS) | {off: on for on, off in _PAIRS}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Way:
+class Procedure:
     """A method for making a change, either with commands (``lines``) or in a web interface (``clicks``).
 
     ``keep`` holds the configuration file lines that are needed if the commands do not survive a reboot.
@@ -88,7 +88,7 @@ class Way:
     shows: str = ""
     watch: str = ""
 
-    def taken_back(self) -> Way:
+    def inverted(self) -> Procedure:
         """Return the reverse method, with the commands and the undo swapped.
 
         ``keep``, ``shows`` and ``watch`` are cleared because they apply in only one direction.
@@ -113,8 +113,8 @@ class Platform:
     """The command templates of a platform.
 
     ``profiles`` are the profiles of its switches, and ``versions`` are the IGMP versions that its querier
-    supports. ``of_vlans`` is true if the commands are for switches with VLANs and another file covers those
-    without. ``snoops_first`` is true if the querier can be configured only after snooping is enabled.
+    supports. ``vlan_changes`` is true if the commands are for switches with VLANs and another file covers
+    those without. ``snoops_first`` is true if the querier can be configured only after snooping is enabled.
     ``no_querier`` explains why the platform has no querier. ``mtu_header`` is the number of bytes that the
     platform's MTU setting counts in addition to the IP packet.
     """
@@ -127,16 +127,16 @@ class Platform:
     typed: str
     versions: tuple[int, ...]
     sources: Mapping[str, str]
-    changes: Mapping[Kind, Annotated[tuple[Way, ...], BeforeValidator(_listed)]]
+    changes: Mapping[Kind, Annotated[tuple[Procedure, ...], BeforeValidator(_listed)]]
     kept_in: str = ""
     of_vlans: bool = False
     snoops_first: bool = False
     no_querier: str = ""
     mtu_header: int = 0
 
-    def ways(self, kind: Kind) -> tuple[Way, ...]:
+    def ways(self, kind: Kind) -> tuple[Procedure, ...]:
         """Return the methods for a change, verified ones first. If it has none, reverse its opposite's."""
         found = self.changes.get(kind)
         if found is None and kind in OPPOSITE:
-            found = tuple(way.taken_back() for way in self.changes.get(OPPOSITE[kind], ()))
+            found = tuple(way.inverted() for way in self.changes.get(OPPOSITE[kind], ()))
         return tuple(sorted(found or (), key=lambda way: not way.verified))

@@ -15,7 +15,7 @@ from multicast_harness.workflows.emit import data
 from multicast_harness.workflows.emit.model import Platform
 from multicast_harness.workflows.emit.ports import moved_ports
 from multicast_harness.workflows.emit.settings import Setting, Settings, Value, settings_of
-from multicast_harness.workflows.emit.steps import Steps, steps_between, words
+from multicast_harness.workflows.emit.steps import Steps, describe_setting, steps_between
 
 _SECTIONS = ("switches", "bridges")
 _DEFAULT_MTU = 1500
@@ -24,7 +24,7 @@ _VLAN = re.compile(r"\.\d+$")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Part:
+class DeviceCommands:
     """The commands for one device or several identical ones. ``platform`` is None if it has no templates.
 
     ``shipped`` lists the settings that match the platform defaults and need no command. ``names`` holds the
@@ -52,7 +52,9 @@ class Part:
         return ", ".join(self.devices)
 
 
-def emitted(network: Network, only: str = "", platform: str = "") -> tuple[Part, ...]:
+def commands_from_defaults(
+    network: Network, only: str = "", platform: str = ""
+) -> tuple[DeviceCommands, ...]:
     """Return the commands that take switches from their platform defaults to the scenario's settings.
 
     ``only`` selects a single switch. ``platform`` overrides the platform whose commands are used.
@@ -61,7 +63,7 @@ def emitted(network: Network, only: str = "", platform: str = "") -> tuple[Part,
         _emitted(network, name, switch, data.platform(platform) if platform else None)
         for section in _SECTIONS
         for name, switch in getattr(network, section).items()
-        if not only or only == name or only in numbered(name, switch.count)
+        if not only or only == name or only in device_names(name, switch.count)
     )
 
 
@@ -69,17 +71,19 @@ def switch_names(network: Network) -> tuple[str, ...]:
     """Return the names of all switch and bridge entries, including the numbered devices of each entry."""
     found = [(name, switch) for section in _SECTIONS for name, switch in getattr(network, section).items()]
     return tuple(
-        dict.fromkeys(device for name, switch in found for device in (name, *numbered(name, switch.count)))
+        dict.fromkeys(
+            device for name, switch in found for device in (name, *device_names(name, switch.count))
+        )
     )
 
 
-def changed(before: Network, after: Network, other: str = "") -> tuple[Part, ...]:
+def commands_for_changes(before: Network, after: Network, other: str = "") -> tuple[DeviceCommands, ...]:
     """Return the commands for the differences between two networks that have the same switches.
 
     ``other`` is the platform to use for switches whose profile has no platform.
     """
     others = data.platform(other) if other else None
-    found: list[Part] = []
+    found: list[DeviceCommands] = []
     for section in _SECTIONS:
         for name, switch in getattr(after, section).items():
             old = getattr(before, section)[name]
@@ -95,17 +99,17 @@ def changed(before: Network, after: Network, other: str = "") -> tuple[Part, ...
                 steps=(),
                 without=("change the querier settings manually; there are no command templates for routers",),
             )
-            found.append(Part(devices=(name,), title="a router", platform=None, steps=steps))
+            found.append(DeviceCommands(devices=(name,), title="a router", platform=None, steps=steps))
     for device, texts in moved_ports(before, after).items():
         steps = Steps(steps=(), without=texts)
-        found.append(Part(devices=(device,), title="ports", platform=None, steps=steps))
+        found.append(DeviceCommands(devices=(device,), title="ports", platform=None, steps=steps))
     return tuple(found)
 
 
 # --- one switch ---------------------------------------------------------------------------------------------
 
 
-def _emitted(network: Network, name: str, switch: Switch, other: Platform | None) -> Part:
+def _emitted(network: Network, name: str, switch: Switch, other: Platform | None) -> DeviceCommands:
     wanted = _all_settings(network, name, switch)
     own = None if other is not None else _platform_of(switch)
     shipped = (
@@ -115,7 +119,9 @@ def _emitted(network: Network, name: str, switch: Switch, other: Platform | None
     )
     rest = {setting: value for setting, value in wanted.items() if setting not in shipped}
     part = _part(name, switch, other or own, {}, rest, _subnet(network))
-    return replace(part, shipped=tuple(words(setting, value) for setting, value in shipped.items()))
+    return replace(
+        part, shipped=tuple(describe_setting(setting, value) for setting, value in shipped.items())
+    )
 
 
 def _part(
@@ -125,12 +131,12 @@ def _part(
     before: Settings,
     after: Settings,
     subnet: IPv4Network | None,
-) -> Part:
-    devices = numbered(name, switch.count)
+) -> DeviceCommands:
+    devices = device_names(name, switch.count)
     if platform is None:
         reason = f'profile "{switch.profile}" has no command templates; use --platform to select a platform'
         steps = Steps(steps=(), without=(reason,) if after or before else ())
-        return Part(devices=devices, title=switch.profile, platform=None, steps=steps)
+        return DeviceCommands(devices=devices, title=switch.profile, platform=None, steps=steps)
     vlans = switch.vlans or {}
     names = {number: vlan.name for number, vlan in vlans.items() if vlan.name is not None}
     steps = steps_between(
@@ -141,14 +147,14 @@ def _part(
         names=names,
         subnet=subnet if len(vlans) <= 1 else None,
     )
-    return Part(devices=devices, title=platform.title, platform=platform, steps=steps, names=names)
+    return DeviceCommands(devices=devices, title=platform.title, platform=platform, steps=steps, names=names)
 
 
 def _platform_of(switch: Switch) -> Platform | None:
-    return data.of_profile(switch.profile, vlans=bool(switch.vlans))
+    return data.platform_for_profile(switch.profile, vlans=bool(switch.vlans))
 
 
-def numbered(name: str, count: int | None) -> tuple[str, ...]:
+def device_names(name: str, count: int | None) -> tuple[str, ...]:
     """Return the device names of an entry. For example, sw with count 3 gives sw1, sw2 and sw3."""
     return (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
 
@@ -178,7 +184,7 @@ def _is_default(switch: Switch, setting: Setting, value: Value) -> bool:
 def _all_settings(network: Network, name: str, switch: Switch) -> Settings:
     """Return the settings of a switch, including those of the links that end at it."""
     found = settings_of(switch, network.mtu if "mtu" in network.model_fields_set else None)
-    own = numbered(name, switch.count)
+    own = device_names(name, switch.count)
     for node, entry in network.nodes.items():
         if entry.port_mtu is not None and any(_device(place) in own for place in entry.on):
             found[Setting(key="mtu", port=node)] = entry.port_mtu

@@ -17,11 +17,11 @@ from multicast_harness.plan.types.model import Plan, PlanSwitch
 from multicast_harness.scenario.profiles import DataPlane
 from multicast_harness.workflows.emit import data
 from multicast_harness.workflows.emit.model import Kind
-from multicast_harness.workflows.emit.network import Part
+from multicast_harness.workflows.emit.network import DeviceCommands
 from multicast_harness.workflows.emit.settings import Setting
-from multicast_harness.workflows.emit.substitution import filling
+from multicast_harness.workflows.emit.substitution import template_values
 
-WITH_SOURCES = 3
+IGMP_V3 = 3
 """The IGMP version without report suppression, in which every host reports."""
 _MAX_NAMED = 4
 _OUTAGE_WARNING = (
@@ -48,7 +48,7 @@ def _new_queriers(before: Plan | None, after: Plan) -> frozenset[str]:
     return frozenset(
         switch.chassis
         for switch in _querier_switches(after)
-        if switch.querier_ready[Dialect.IGMP].version < WITH_SOURCES and switch.name not in old
+        if switch.querier_ready[Dialect.IGMP].version < IGMP_V3 and switch.name not in old
     )
 
 
@@ -59,7 +59,7 @@ def _querier_switches(plan: Plan) -> Iterator[PlanSwitch]:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Prepared:
+class PrecautionCommands:
     """The commands to run before a change, and the commands that undo them."""
 
     lines: tuple[str, ...]
@@ -67,19 +67,21 @@ class Prepared:
     verified: bool
 
 
-def bridges_off() -> Prepared:
+def disable_bridge_snooping() -> PrecautionCommands:
     """Return the command that disables snooping on a node's bridge."""
     (way, *_) = data.required_ways(data.LINUX_BRIDGE, Kind.SNOOPING_OFF)
-    values = filling(Setting(key="snooping"))
-    return Prepared(lines=(values.fill(way.lines),), undo=(values.fill(way.undo),), verified=way.verified)
+    values = template_values(Setting(key="snooping"))
+    return PrecautionCommands(
+        lines=(values.fill(way.lines),), undo=(values.fill(way.undo),), verified=way.verified
+    )
 
 
-def version_3(parts: Iterable[Part]) -> Prepared | None:
+def igmpv3_commands(parts: Iterable[DeviceCommands]) -> PrecautionCommands | None:
     """Return the commands that switch the new queriers to IGMPv3, or None if any of them cannot use it."""
-    return _of_queriers(parts, Kind.QUERIER_VERSION, Setting(key="querier.version"), WITH_SOURCES)
+    return _of_queriers(parts, Kind.QUERIER_VERSION, Setting(key="querier.version"), IGMP_V3)
 
 
-def fast_answers(parts: Iterable[Part]) -> Prepared | None:
+def short_response_commands(parts: Iterable[DeviceCommands]) -> PrecautionCommands | None:
     """Return the commands that give the new queriers a maximum response time of one second.
 
     Return None if any of them has no such command.
@@ -87,9 +89,11 @@ def fast_answers(parts: Iterable[Part]) -> Prepared | None:
     return _of_queriers(parts, Kind.QUERIER_MAX_RESPONSE, Setting(key="querier.max_response"), 1.0)
 
 
-def _of_queriers(parts: Iterable[Part], kind: Kind, setting: Setting, value: float) -> Prepared | None:
+def _of_queriers(
+    parts: Iterable[DeviceCommands], kind: Kind, setting: Setting, value: float
+) -> PrecautionCommands | None:
     """Return the commands for a setting on each querier that is enabled, or None if one lacks a command."""
-    found: list[Prepared] = []
+    found: list[PrecautionCommands] = []
     for part in parts:
         for step in part.steps.steps:
             if step.kind is not Kind.QUERIER_ON:
@@ -102,22 +106,22 @@ def _of_queriers(parts: Iterable[Part], kind: Kind, setting: Setting, value: flo
             if way is None:
                 return None
             name = part.names.get(step.vlan, "") if step.vlan is not None else ""
-            values = filling(replace(setting, vlan=step.vlan), value, vlan_name=name)
+            values = template_values(replace(setting, vlan=step.vlan), value, vlan_name=name)
             lines, undo = (
                 tuple(values.fill(text).splitlines()) for text in (way.lines or way.clicks, way.undo)
             )
-            found.append(Prepared(lines=lines, undo=undo, verified=way.verified))
+            found.append(PrecautionCommands(lines=lines, undo=undo, verified=way.verified))
     if not found:
         return None
-    return Prepared(
+    return PrecautionCommands(
         lines=tuple(line for prepared in found for line in prepared.lines),
         undo=tuple(line for prepared in found for line in prepared.undo),
         verified=all(prepared.verified for prepared in found),
     )
 
 
-def caution(
-    parts: tuple[Part, ...], before: Plan | None, after: Plan, *, version_3_heals: bool = True
+def format_precautions(
+    parts: tuple[DeviceCommands, ...], before: Plan | None, after: Plan, *, version_3_heals: bool = True
 ) -> Iterator[str]:
     """Yield the precautions to take first if the change enables an IGMPv2 querier.
 
@@ -138,10 +142,10 @@ def caution(
     choices = [
         (
             "disable snooping on each node's bridge (replace BRIDGE with its name, such as vmbr0)",
-            bridges_off(),
+            disable_bridge_snooping(),
         )
     ]
-    if version_3_heals and (newer := version_3(parts)) is not None:
+    if version_3_heals and (newer := igmpv3_commands(parts)) is not None:
         choices.insert(0, ("configure the querier to use IGMPv3", newer))
     for number, (description, prepared) in enumerate(
         sorted(choices, key=lambda choice: not choice[1].verified)

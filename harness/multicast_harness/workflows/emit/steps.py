@@ -11,15 +11,15 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network
 
-from multicast_harness.workflows.emit.model import OPPOSITE, Kind, Platform, Way
+from multicast_harness.workflows.emit.model import OPPOSITE, Kind, Platform, Procedure
 from multicast_harness.workflows.emit.settings import Setting, Settings, Value
 from multicast_harness.workflows.emit.substitution import (
     ANY_ADDRESS,
-    Filling,
-    filling,
-    in_a_line,
+    TemplateValues,
     is_port_number,
-    places,
+    quote_name,
+    template_fields,
+    template_values,
 )
 
 _TOGGLES: dict[str, tuple[Kind, Kind]] = {
@@ -126,9 +126,9 @@ class _SwitchInfo:
     subnet: IPv4Network | None
     mtu_header: int
 
-    def filling(self, setting: Setting, value: Value | None, address: str) -> Filling:
+    def filling(self, setting: Setting, value: Value | None, address: str) -> TemplateValues:
         name = "" if setting.vlan is None else self.names.get(setting.vlan, "")
-        return filling(
+        return template_values(
             setting, value, address=address, subnet=self.subnet, vlan_name=name, mtu_header=self.mtu_header
         )
 
@@ -228,18 +228,26 @@ def _steps_for(platform: Platform, change: _Change, within: Settings, about: _Sw
         )
     more = _missing_vlans(change, about.vlans)
     if more and (adding := platform.ways(Kind.MORE_VLANS)):
-        return (made_of(platform, adding, filling(setting, more), Kind.MORE_VLANS, words(setting, more)),)
+        return (
+            build_step(
+                platform,
+                adding,
+                template_values(setting, more),
+                Kind.MORE_VLANS,
+                describe_setting(setting, more),
+            ),
+        )
     ways = _ways(platform, kind, setting)
     if not ways or _is_unknown_version(platform, change):
         return ()
     address = str(within.get(Setting(key="querier.address", vlan=setting.vlan), ""))
     values = about.filling(setting, value, address)
     if change.new is None:
-        ways, kind = tuple(way.taken_back() for way in ways), _reverse_kind(kind)
+        ways, kind = tuple(way.inverted() for way in ways), _reverse_kind(kind)
     elif change.old not in {None, _NO_ADDRESS} and setting.key in _VALUES:
         old = about.filling(setting, change.old, str(change.old))
         ways = tuple(_with_undo(way, old) for way in ways)
-    made = made_of(platform, ways, values, kind, words(change.setting, change.new))
+    made = build_step(platform, ways, values, kind, describe_setting(change.setting, change.new))
     return (replace(made, vlan=setting.vlan),)
 
 
@@ -266,15 +274,17 @@ def _kind(setting: Setting, value: Value) -> Kind | None:
     return _VALUES.get(setting.key)
 
 
-def _ways(platform: Platform, kind: Kind, setting: Setting) -> tuple[Way, ...]:
+def _ways(platform: Platform, kind: Kind, setting: Setting) -> tuple[Procedure, ...]:
     """Return the methods for a change. An address may be set with the command that enables the querier."""
     found = platform.ways(kind)
     if kind is Kind.QUERIER_ADDRESS and not found:
         return tuple(
-            way for way in platform.ways(Kind.QUERIER_ON) if "address" in places(way.lines + way.clicks)
+            way
+            for way in platform.ways(Kind.QUERIER_ON)
+            if "address" in template_fields(way.lines + way.clicks)
         )
     if setting.key in _PER_PORT:
-        return tuple(way for way in found if "port" in places(way.lines))
+        return tuple(way for way in found if "port" in template_fields(way.lines))
     return found
 
 
@@ -283,18 +293,20 @@ def _reverse_kind(kind: Kind) -> Kind:
     return OPPOSITE.get(kind, kind)
 
 
-def _with_undo(way: Way, old: Filling) -> Way:
+def _with_undo(way: Procedure, old: TemplateValues) -> Procedure:
     """Return a method whose undo restores the previous value."""
     return replace(way, undo=old.fill(way.lines or way.clicks))
 
 
-def made_of(platform: Platform, ways: tuple[Way, ...], values: Filling, kind: Kind, what: str) -> Step:
+def build_step(
+    platform: Platform, ways: tuple[Procedure, ...], values: TemplateValues, kind: Kind, what: str
+) -> Step:
     """Return the step for the first method, with the remaining methods as alternatives."""
     first, *others = (_step(platform, way, values, kind, what) for way in ways)
     return replace(first, others=tuple(others))
 
 
-def _step(platform: Platform, way: Way, values: Filling, kind: Kind, what: str) -> Step:
+def _step(platform: Platform, way: Procedure, values: TemplateValues, kind: Kind, what: str) -> Step:
     texts = (way.lines, way.clicks, way.undo, way.keep, way.proof, way.shows, way.watch)
     lines, clicks, undo, keep, proof, shows, watch = map(values.fill, texts)
     return Step(
@@ -309,19 +321,19 @@ def _step(platform: Platform, way: Way, values: Filling, kind: Kind, what: str) 
         watch=watch,
         source=platform.sources[way.source],
         verified=way.verified,
-        names=values.explained(texts),
+        names=values.explain_placeholders(texts),
     )
 
 
 # --- words --------------------------------------------------------------------------------------------------
 
 
-def words(setting: Setting, value: Value | None) -> str:
+def describe_setting(setting: Setting, value: Value | None) -> str:
     """Describe a setting, for example ``querier version 3 in VLAN 44``. A value of None is the default."""
     if setting.key == "trunk":
         several = "s" if "," in str(value) else ""
         which = "all VLANs" if value is None else f"VLAN{several} {value}"
-        return f"{which} on the trunk to {in_a_line(setting.port)}"
+        return f"{which} on the trunk to {quote_name(setting.port)}"
     name = _WORDS.get(setting.key, setting.key.replace(".", " ").replace("_", " ").replace("mld", "MLD"))
     parts = [name, setting.group]
     match value:
@@ -344,11 +356,11 @@ def words(setting: Setting, value: Value | None) -> str:
 
 def _port_name(port: str) -> str:
     """Describe a port, which the scenario identifies by its number or by its neighbour."""
-    return f"port {in_a_line(port)}" if is_port_number(port) else f"the port to {in_a_line(port)}"
+    return f"port {quote_name(port)}" if is_port_number(port) else f"the port to {quote_name(port)}"
 
 
 def _no_command_reason(platform: Platform, change: _Change) -> str:
-    description = words(change.setting, change.new)
+    description = describe_setting(change.setting, change.new)
     if change.setting.key.startswith("querier") and platform.no_querier:
         return f"{description}: {platform.no_querier}"
     if _is_unknown_version(platform, change):

@@ -43,7 +43,7 @@ _TEXT = re.compile(r"[A-Za-z0-9 _.:/,-]+")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Filling:
+class TemplateValues:
     """The values for a step, keyed by template field. ``meaning`` explains the upper-case placeholders."""
 
     values: Mapping[str, str]
@@ -56,7 +56,7 @@ class Filling:
     def _value(self, name: str) -> str:
         return self.values[name] if name in self.values else _PLACEHOLDERS[name][0]
 
-    def explained(self, texts: Iterable[str]) -> dict[str, str]:
+    def explain_placeholders(self, texts: Iterable[str]) -> dict[str, str]:
         """Return the upper-case placeholders that these templates will contain, each with its explanation."""
         names = dict.fromkeys(name for text in texts for name in _FIELD.findall(text))
         unknown = dict(_PLACEHOLDERS[name] for name in names if name not in self.values)
@@ -67,12 +67,12 @@ class Filling:
         }
 
 
-def in_words(text: str) -> str:
+def fill_placeholders(text: str) -> str:
     """Return explanatory text with each template field replaced by its upper-case placeholder."""
-    return Filling(values={}).fill(text)
+    return TemplateValues(values={}).fill(text)
 
 
-def in_a_line(name: str) -> str:
+def quote_name(name: str) -> str:
     """Return a name for use in a sentence, quoted and escaped if it contains unusual characters."""
     return name if _TEXT.fullmatch(name) else ascii(name)
 
@@ -82,12 +82,12 @@ def is_port_number(name: str) -> bool:
     return _NUMBERED.fullmatch(name) is not None
 
 
-def places(text: str) -> set[str]:
+def template_fields(text: str) -> set[str]:
     """Return the names of the fields in a template."""
     return set(_FIELD.findall(text))
 
 
-def filling(
+def template_values(
     setting: Setting,
     value: Value | None = None,
     *,
@@ -95,7 +95,7 @@ def filling(
     subnet: IPv4Network | None = None,
     vlan_name: str = "",
     mtu_header: int = 0,
-) -> Filling:
+) -> TemplateValues:
     """Return the values for one setting.
 
     ``address`` is the querier's, ``subnet`` and ``vlan_name`` are the VLAN's, if known. ``mtu_header``
@@ -122,7 +122,7 @@ def filling(
             meaning["address"] = f"an unused address in {subnet}, to use as the source of queries"
     if value is not None and not isinstance(value, bool):
         found |= _numbers(setting.key, value, mtu_header)
-    return Filling(values=found, meaning=meaning)
+    return TemplateValues(values=found, meaning=meaning)
 
 
 def _numbers(key: str, value: Value, mtu_header: int) -> dict[str, str]:
@@ -145,7 +145,7 @@ def _numbers(key: str, value: Value, mtu_header: int) -> dict[str, str]:
 def _port(name: str) -> tuple[str, str]:
     """Return a placeholder and its explanation for a port identified by its number or its neighbour."""
     word = f"PORT-{_NON_ALPHANUMERIC.sub('-', name.upper()).strip('-')}"
-    shown = in_a_line(name)
+    shown = quote_name(name)
     if is_port_number(name):
         return word, f"the port named {shown} in the scenario"
     return word, f"the port connected to {shown}"

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import asdict
 
 from multicast_harness.workflows.emit.model import Kind
-from multicast_harness.workflows.emit.network import Part
+from multicast_harness.workflows.emit.network import DeviceCommands
 from multicast_harness.workflows.emit.steps import Step
-from multicast_harness.workflows.emit.substitution import in_words
+from multicast_harness.workflows.emit.substitution import fill_placeholders
 
 _WAIT = "   wait for the querier's next query and verify the previous step before you continue"
 _RESTRICTING = frozenset(
@@ -16,7 +16,7 @@ _RESTRICTING = frozenset(
 )
 
 
-def shown(parts: Iterable[Part]) -> Iterator[str]:
+def format_commands(parts: Iterable[DeviceCommands]) -> Iterator[str]:
     """Yield the output lines for all parts. Upper-case placeholders are explained once, at the end."""
     names: dict[str, str] = {}
     for number, part in enumerate(parts):
@@ -33,13 +33,13 @@ def shown(parts: Iterable[Part]) -> Iterator[str]:
         yield from (f"  {name}: {meaning}" for name, meaning in names.items())
 
 
-def _part(part: Part) -> Iterator[str]:
+def _part(part: DeviceCommands) -> Iterator[str]:
     if part.platform is None:
         yield f"{part.device}:"
     else:
         yield f"{part.device}: {part.title}"
         if part.steps.steps:
-            yield f"  make these changes {in_words(part.platform.typed)}"
+            yield f"  make these changes {fill_placeholders(part.platform.typed)}"
     has_querier = False
     for number, step in enumerate(part.steps.steps, 1):
         if has_querier and step.kind in _RESTRICTING:
@@ -56,11 +56,11 @@ def _part(part: Part) -> Iterator[str]:
         yield "  to roll back, undo the steps in reverse order"
 
 
-def _step(part: Part, number: int, step: Step) -> Iterator[str]:
+def _step(part: DeviceCommands, number: int, step: Step) -> Iterator[str]:
     yield f"{number:2}. {step.what}{_qualifiers(step)}"
     yield from (f"       {line}" for line in step.lines)
     if step.keep and part.platform is not None:
-        yield f"     to make the change persistent, add this {in_words(part.platform.kept_in)}:"
+        yield f"     to make the change persistent, add this {fill_placeholders(part.platform.kept_in)}:"
         yield from (f"       {line}" for line in step.keep)
     yield "     undo:" + (f" {step.undo[0]}" if len(step.undo) == 1 else "")
     yield from (f"       {line}" for line in step.undo if len(step.undo) > 1)
@@ -79,7 +79,7 @@ def _qualifiers(step: Step) -> str:
     return clicks if step.verified else f"{clicks} (unverified)"
 
 
-def as_data(parts: Iterable[Part]) -> list[dict[str, object]]:
+def as_data(parts: Iterable[DeviceCommands]) -> list[dict[str, object]]:
     """Return all parts as JSON-compatible data."""
     return [
         {

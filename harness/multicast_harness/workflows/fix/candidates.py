@@ -9,24 +9,28 @@ from itertools import chain
 
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant
-from multicast_harness.workflows.fix.host_candidates import of_hosts
-from multicast_harness.workflows.fix.model import Change, Move, Place, Risk
-from multicast_harness.workflows.fix.switch_candidates import of_switches
-from multicast_harness.workflows.fix.traffic_candidates import of_clusters, of_groups, of_sizes
-from multicast_harness.workflows.fix.vlan_candidates import of_vlans
+from multicast_harness.workflows.fix.host_candidates import host_changes
+from multicast_harness.workflows.fix.model import CandidateChange, Change, Place, Risk
+from multicast_harness.workflows.fix.switch_candidates import switch_changes
+from multicast_harness.workflows.fix.traffic_candidates import (
+    cluster_changes,
+    group_changes,
+    packet_size_changes,
+)
+from multicast_harness.workflows.fix.vlan_candidates import vlan_changes
 
-__all__ = ["Change", "Move", "Place", "Risk", "moves"]
+__all__ = ["CandidateChange", "Change", "Place", "Risk", "candidate_changes"]
 
 
-def moves(variant: LoadedVariant, plan: Plan) -> tuple[Move, ...]:
+def candidate_changes(variant: LoadedVariant, plan: Plan) -> tuple[CandidateChange, ...]:
     """Return all candidate changes for a network, lowest risk first."""
     network = variant.scenario.network
     found = chain(
-        of_switches(network, plan),
-        of_hosts(network),
-        of_vlans(network),
-        of_clusters(variant, plan),
-        of_sizes(variant),
-        of_groups(variant, plan),
+        switch_changes(network, plan),
+        host_changes(network),
+        vlan_changes(network),
+        cluster_changes(variant, plan),
+        packet_size_changes(variant),
+        group_changes(variant, plan),
     )
     return tuple(sorted(found, key=lambda move: move.risk))

@@ -7,40 +7,44 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from multicast_harness.scenario.bonds import Bond, BondMode, LacpRate
 from multicast_harness.scenario.network import Network, Nodes
-from multicast_harness.workflows.fix.model import Move, Risk
+from multicast_harness.workflows.fix.model import CandidateChange, Risk
 
 _MANY_MEMBERSHIPS = 1000
 
 
-def of_hosts(network: Network) -> Iterator[Move]:
+def host_changes(network: Network) -> Iterator[CandidateChange]:
     """Yield the candidate changes for the nodes."""
     for name, nodes in network.nodes.items():
         loc = ("network", "nodes", name)
         if nodes.rp_filter == 1:
             change = ((*loc, "rp_filter"), "2")
-            yield Move(text=f"use loose reverse path filtering on {name}", risk=Risk.NONE, changes=(change,))
+            yield CandidateChange(
+                text=f"use loose reverse path filtering on {name}", risk=Risk.NONE, changes=(change,)
+            )
         for nic in nodes.nics or ():
             if nic != nodes.default_nic:
                 change = ((*loc, "default_route"), nic)
-                yield Move(
+                yield CandidateChange(
                     text=f"move the default route of {name} to {nic}", risk=Risk.SOME, changes=(change,)
                 )
         if nodes.querier is not None and nodes.count is None:
             highest = network.subnet[-2]
             text = f"change the address of {name} to {highest} so that the routers win the querier election"
-            yield Move(text=text, risk=Risk.SOME, changes=(((*loc, "address"), str(highest)),))
+            yield CandidateChange(text=text, risk=Risk.SOME, changes=(((*loc, "address"), str(highest)),))
         if nodes.igmp_version is not None:
             change = ((*loc, "igmp_version"), "null")
-            yield Move(text=f"stop forcing the IGMP version on {name}", risk=Risk.NONE, changes=(change,))
+            yield CandidateChange(
+                text=f"stop forcing the IGMP version on {name}", risk=Risk.NONE, changes=(change,)
+            )
         if nodes.igmp_max_memberships is not None:
             change = ((*loc, "igmp_max_memberships"), str(_MANY_MEMBERSHIPS))
             text = f"allow {_MANY_MEMBERSHIPS} group memberships per socket on {name}"
-            yield Move(text=text, risk=Risk.NONE, changes=(change,))
+            yield CandidateChange(text=text, risk=Risk.NONE, changes=(change,))
     yield from _bonds(network)
     yield from _firewalls(network.nodes)
 
 
-def _bonds(network: Network) -> Iterator[Move]:
+def _bonds(network: Network) -> Iterator[CandidateChange]:
     """Propose the fast LACP rate for node and bridge bonds, which need 90 s to detect a silent link."""
     for section in ("nodes", "switches", "bridges"):
         for name, entry in getattr(network, section).items():
@@ -48,10 +52,10 @@ def _bonds(network: Network) -> Iterator[Move]:
             if bond is not None and bond.mode is BondMode.LACP and bond.lacp_rate is LacpRate.SLOW:
                 change = (("network", section, name, "bond", "lacp_rate"), LacpRate.FAST.value)
                 text = f"set lacp_rate to fast on {name} and its switch"
-                yield Move(text=text, risk=Risk.NONE, changes=(change,))
+                yield CandidateChange(text=text, risk=Risk.NONE, changes=(change,))
 
 
-def _firewalls(entries: Mapping[str, Nodes]) -> Iterator[Move]:
+def _firewalls(entries: Mapping[str, Nodes]) -> Iterator[CandidateChange]:
     """Propose firewall rules. Nodes with identical rules are changed together, as one change."""
     alike: dict[tuple[str, ...], list[str]] = {}
     for name, nodes in entries.items():
@@ -61,7 +65,7 @@ def _firewalls(entries: Mapping[str, Nodes]) -> Iterator[Move]:
         yield from _firewall(names, written)
 
 
-def _firewall(names: Sequence[str], before: Sequence[str]) -> Iterator[Move]:
+def _firewall(names: Sequence[str], before: Sequence[str]) -> Iterator[CandidateChange]:
     places = [("network", "nodes", name, "firewall", "iptables") for name in names]
     nodes = " and ".join(part for part in (", ".join(names[:-1]), names[-1]) if part)
     for traffic, rules in (
@@ -71,4 +75,6 @@ def _firewall(names: Sequence[str], before: Sequence[str]) -> Iterator[Move]:
     ):
         written = f"[{', '.join(json.dumps(rule) for rule in (*before, *rules))}]"
         changes = tuple((place, written) for place in places)
-        yield Move(text=f"allow {traffic} in the firewall of {nodes}", risk=Risk.NONE, changes=changes)
+        yield CandidateChange(
+            text=f"allow {traffic} in the firewall of {nodes}", risk=Risk.NONE, changes=changes
+        )

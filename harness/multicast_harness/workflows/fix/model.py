@@ -26,7 +26,7 @@ Change = tuple[Place, str]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Move:
+class CandidateChange:
     """One candidate change. ``about`` describes its drawback, if it has one."""
 
     text: str

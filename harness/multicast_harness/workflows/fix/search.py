@@ -14,15 +14,15 @@ from itertools import combinations
 from pathlib import Path
 
 from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.plan.build import build
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import LoadedVariant, revised
+from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.source import Mapping, parse, put
-from multicast_harness.workflows.fix.candidates import Change, Move, moves
+from multicast_harness.workflows.fix.candidates import CandidateChange, Change, candidate_changes
 
-MOST_TOGETHER = 3
+MAX_CHANGES = 3
 """The maximum number of changes in a fix. More would amount to a redesign of the network."""
 
 
@@ -30,7 +30,7 @@ MOST_TOGETHER = 3
 class Fix:
     """A combination of changes that fixes the network, with the plan of the fixed network."""
 
-    moves: tuple[Move, ...]
+    moves: tuple[CandidateChange, ...]
     plan: Plan
 
     @property
@@ -40,7 +40,7 @@ class Fix:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Found:
+class SearchResult:
     """The result of a search. ``judged`` is the number of combinations evaluated.
 
     ``is_complete`` is true if the search did not time out, so that no combination up to ``size`` was skipped.
@@ -54,16 +54,16 @@ class Found:
     first_s: float | None = None
 
 
-def search(
+def find_fixes(
     variant: LoadedVariant,
     plan: Plan,
     *,
     expect: LoadedVariant | None = None,
-    by: Campaign | None = None,
+    by: Batch | None = None,
     within_s: float = 60.0,
     told: Callable[[int, int, int], None] = lambda *_: None,
     healed: Callable[[Fix], None] = lambda _: None,
-) -> Found:
+) -> SearchResult:
     """Return the smallest combinations of changes that make a variant meet its expectations.
 
     If ``expect`` is given, its expectations are used instead. ``by`` runs the predictions. By default they
@@ -71,55 +71,60 @@ def search(
     evaluated so far, and their total number. ``healed`` is called with each fix. The search stops after
     ``within_s`` seconds.
     """
-    campaign = by or Campaign()
-    possible = moves(variant, plan)
+    campaign = by or Batch()
+    possible = candidate_changes(variant, plan)
     began_s = time.monotonic()
     judged, first_s = 0, None
-    for size in range(1, MOST_TOGETHER + 1):
+    for size in range(1, MAX_CHANGES + 1):
         sets = sorted(combinations(possible, size), key=lambda chosen: sum(move.risk for move in chosen))
         fixes: list[Fix] = []
         with closing(_evaluate(campaign, variant, sets, expect)) as judgments:
             for number, chosen in enumerate(sets):
                 if time.monotonic() > began_s + within_s:
-                    return Found(
+                    return SearchResult(
                         fixes=tuple(fixes), judged=judged, size=size, is_complete=False, first_s=first_s
                     )
                 told(size, number, len(sets))
                 if next(judgments):
                     first_s = first_s or time.monotonic() - began_s
-                    fixes.append(Fix(moves=chosen, plan=build(changed(variant, chosen, expect))))
+                    fixes.append(Fix(moves=chosen, plan=build(apply_changes(variant, chosen, expect))))
                     healed(fixes[-1])
                 judged += 1
         if fixes:
-            return Found(fixes=tuple(fixes), judged=judged, size=size, is_complete=True, first_s=first_s)
-    return Found(fixes=(), judged=judged, size=MOST_TOGETHER, is_complete=True)
+            return SearchResult(
+                fixes=tuple(fixes), judged=judged, size=size, is_complete=True, first_s=first_s
+            )
+    return SearchResult(fixes=(), judged=judged, size=MAX_CHANGES, is_complete=True)
 
 
-def is_healthy(plan: Plan, by: Campaign) -> bool:
+def is_healthy(plan: Plan, by: Batch) -> bool:
     """Return whether a network meets all its expectations, using ``by`` for the prediction."""
-    return all(found is True for found in by.answers(keeps_all, lambda _: plan, 1))
+    return all(found is True for found in by.answers(meets_expectations, lambda _: plan, 1))
 
 
 def _evaluate(
-    by: Campaign, variant: LoadedVariant, sets: Sequence[tuple[Move, ...]], expect: LoadedVariant | None
+    by: Batch,
+    variant: LoadedVariant,
+    sets: Sequence[tuple[CandidateChange, ...]],
+    expect: LoadedVariant | None,
 ) -> Generator[bool]:
     """Yield, for each combination, whether the changed network meets all expectations."""
 
     def plan(number: int) -> Plan:
-        return build(changed(variant, sets[number], expect))
+        return build(apply_changes(variant, sets[number], expect))
 
-    with closing(by.answers(keeps_all, plan, len(sets))) as found:
+    with closing(by.answers(meets_expectations, plan, len(sets))) as found:
         for answer in found:
             yield answer is True  # an invalid scenario is not a fix
 
 
-def keeps_all(found: Prediction) -> bool:
+def meets_expectations(found: Prediction) -> bool:
     """Return whether all expectations passed, with none failed or undecided."""
     return found.outcome.status is Status.PASSED
 
 
-def changed(
-    variant: LoadedVariant, chosen: Sequence[Move], expect: LoadedVariant | None = None
+def apply_changes(
+    variant: LoadedVariant, chosen: Sequence[CandidateChange], expect: LoadedVariant | None = None
 ) -> LoadedVariant:
     """Return the variant with the changes applied. Raises ScenarioError."""
 
@@ -130,7 +135,7 @@ def changed(
             tree = _mapping(put(tree, ("expect",), node))
         return tree
 
-    return revised(variant, early=lambda tree: tree, late=late)
+    return revise_variant(variant, early=lambda tree: tree, late=late)
 
 
 def _mapping(node: object) -> Mapping:
@@ -138,6 +143,6 @@ def _mapping(node: object) -> Mapping:
     return node
 
 
-def _changes(chosen: Sequence[Move]) -> Iterator[Change]:
+def _changes(chosen: Sequence[CandidateChange]) -> Iterator[Change]:
     for move in chosen:
         yield from move.changes

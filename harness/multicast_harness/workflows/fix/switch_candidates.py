@@ -12,7 +12,7 @@ from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.plan.types.model import ActionKind, Plan, PlanSwitch
 from multicast_harness.scenario.network import Link, Network
 from multicast_harness.scenario.switches import Switch
-from multicast_harness.workflows.fix.model import Move, Place, Risk
+from multicast_harness.workflows.fix.model import CandidateChange, Place, Risk
 
 _NO_SETTINGS = frozenset(
     {
@@ -27,7 +27,7 @@ _SHORT_QUERY_INTERVAL_S = 60
 """The shortest default query interval among the platforms."""
 
 
-def of_switches(network: Network, plan: Plan) -> Iterator[Move]:
+def switch_changes(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     """Yield the candidate changes for switches, router queriers, trunks and MTUs."""
     return chain(
         _resets_to_defaults(network),
@@ -41,7 +41,7 @@ def of_switches(network: Network, plan: Plan) -> Iterator[Move]:
     )
 
 
-def _switches(network: Network, plan: Plan) -> Iterator[Move]:
+def _switches(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
         for name, written in entries.items():
             for place, domains, where in _domains(name, written, plan):
@@ -63,26 +63,32 @@ def _domains(name: str, written: Switch, plan: Plan) -> Iterator[tuple[Place, tu
         yield ("vlans", str(vlan)), of_vlan, f"{called} in VLAN {vlan}"
 
 
-def _snooping_changes(loc: Place, switches: tuple[PlanSwitch, ...], where: str) -> Iterator[Move]:
+def _snooping_changes(loc: Place, switches: tuple[PlanSwitch, ...], where: str) -> Iterator[CandidateChange]:
     of_mld = [switch.behaviour.get(Dialect.MLD) for switch in switches]
     if any(mld is not None and mld.snooping and mld.querier is None for mld in of_mld):
         change = ((*loc, "mld", "querier"), "on")
-        yield Move(text=f"enable an MLD querier on {where}", risk=Risk.NONE, changes=(change,))
+        yield CandidateChange(text=f"enable an MLD querier on {where}", risk=Risk.NONE, changes=(change,))
     behaviours = [switch.behaviour[Dialect.IGMP] for switch in switches]
     if not all(igmp.snooping for igmp in behaviours):
         text = f"enable snooping on {where}"
-        yield Move(text=text, risk=Risk.SOME, changes=(((*loc, "snooping"), "on"),))
+        yield CandidateChange(text=text, risk=Risk.SOME, changes=(((*loc, "snooping"), "on"),))
     if not any(igmp.snooping for igmp in behaviours):
         changes = (((*loc, "snooping"), "on"), ((*loc, "querier"), "on"))
-        yield Move(text=f"enable snooping and a querier on {where}", risk=Risk.SOME, changes=changes)
+        yield CandidateChange(
+            text=f"enable snooping and a querier on {where}", risk=Risk.SOME, changes=changes
+        )
         return
     queriers = [igmp.querier for igmp in behaviours]
     if not all(queriers):
-        yield Move(text=f"enable a querier on {where}", risk=Risk.NONE, changes=(((*loc, "querier"), "on"),))
+        yield CandidateChange(
+            text=f"enable a querier on {where}", risk=Risk.NONE, changes=(((*loc, "querier"), "on"),)
+        )
     elif any(querier is not None and querier.address.is_unspecified for querier in queriers):
         change = ((*loc, "querier", "address"), "null")
-        yield Move(text=f"give the querier on {where} a source address", risk=Risk.NONE, changes=(change,))
-    yield Move(
+        yield CandidateChange(
+            text=f"give the querier on {where} a source address", risk=Risk.NONE, changes=(change,)
+        )
+    yield CandidateChange(
         text=f"disable snooping on {where}",
         risk=Risk.MUCH,
         changes=(((*loc, "snooping"), "off"),),
@@ -90,7 +96,7 @@ def _snooping_changes(loc: Place, switches: tuple[PlanSwitch, ...], where: str) 
     )
 
 
-def _resets_to_defaults(network: Network) -> Iterator[Move]:
+def _resets_to_defaults(network: Network) -> Iterator[CandidateChange]:
     """Propose resetting each explicit switch or querier setting to its default."""
     for section in ("switches", "bridges", "routers"):
         for name, entry in getattr(network, section).items():
@@ -100,7 +106,7 @@ def _resets_to_defaults(network: Network) -> Iterator[Move]:
                 yield from _reset_settings(place, vlan, f"{name} in VLAN {number}")
 
 
-def _reset_settings(place: Place, entry: BaseModel, where: str) -> Iterator[Move]:
+def _reset_settings(place: Place, entry: BaseModel, where: str) -> Iterator[CandidateChange]:
     for key in sorted(entry.model_fields_set - _NO_SETTINGS):
         value = getattr(entry, key)
         if isinstance(value, BaseModel):
@@ -109,34 +115,34 @@ def _reset_settings(place: Place, entry: BaseModel, where: str) -> Iterator[Move
             )
         elif value is not None and key not in {"snooping", "querier"}:  # these have dedicated changes
             risk = Risk.NONE if key in _TIMES else Risk.SOME
-            yield Move(
+            yield CandidateChange(
                 text=f"reset {key} to its default on {where}", risk=risk, changes=(((*place, key), "null"),)
             )
 
 
-def _links(network: Network) -> Iterator[Move]:
+def _links(network: Network) -> Iterator[CandidateChange]:
     """Propose allowing all VLANs on each trunk that carries only some."""
     for index, link in enumerate(network.links if isinstance(network.links, tuple) else ()):
         if isinstance(link, Link) and link.vlans is not None:
             change = (("network", "links", index, "vlans"), "null")
-            yield Move(
+            yield CandidateChange(
                 text=f"allow all VLANs on the link {' - '.join(link.between)}",
                 risk=Risk.NONE,
                 changes=(change,),
             )
 
 
-def _queriers(network: Network, plan: Plan) -> Iterator[Move]:
+def _queriers(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     """Propose that routers ignore queries from other subnets, if the scenario forges packets."""
     if not any(action.kind is ActionKind.FORGE for action in plan.actions):
         return
     for name in network.routers:
         change = (("network", "routers", name, "querier", "ignores_queries"), "off-subnet")
         text = f"configure {name} to ignore queries from other subnets"
-        yield Move(text=text, risk=Risk.SOME, changes=(change,))
+        yield CandidateChange(text=text, risk=Risk.SOME, changes=(change,))
 
 
-def _shorter_query_intervals(network: Network, plan: Plan) -> Iterator[Move]:
+def _shorter_query_intervals(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     """Propose a shorter query interval where memberships or router ports expire between queries."""
     settings = [switch.behaviour[Dialect.IGMP] for switch in plan.switches if not switch.is_bond]
     snooping = [igmp for igmp in settings if igmp.snooping]
@@ -152,7 +158,7 @@ def _shorter_query_intervals(network: Network, plan: Plan) -> Iterator[Move]:
                 if isinstance(written, BaseModel)
                 else ((*place, "querier"), f"{{query_interval: {often}}}")
             )
-            yield Move(
+            yield CandidateChange(
                 text=f"set the query interval to {often[:-1]} s on {where}", risk=Risk.NONE, changes=(change,)
             )
 
@@ -172,13 +178,13 @@ def _active_queriers(network: Network, plan: Plan) -> Iterator[tuple[Place, obje
             yield ("network", "routers", host.name), own, querying.config, host.name
 
 
-def _sizes(network: Network, plan: Plan) -> Iterator[Move]:
+def _sizes(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     """Propose using the largest MTU in the network on all ports and nodes."""
     mtus = {host.mtu for host in plan.hosts} | {port.mtu for switch in plan.switches for port in switch.ports}
     if len(mtus) == 1:
         return
     written = list(_written_mtus(network))
-    yield Move(
+    yield CandidateChange(
         text=f"set the MTU to {max(mtus)} on every port and node",
         risk=Risk.SOME,
         changes=((("network", "mtu"), str(max(mtus))), *((place, "null") for place in written)),
@@ -198,11 +204,11 @@ def _written_mtus(network: Network) -> Iterator[Place]:
                 yield ("network", "links", index, "mtu")
 
 
-def _routers(network: Network) -> Iterator[Move]:
+def _routers(network: Network) -> Iterator[CandidateChange]:
     for name, router in network.routers.items():
         if router.nics is not None and router.routes is not True:
             change = (("network", "routers", name, "routes"), "on")
-            yield Move(
+            yield CandidateChange(
                 text=f"enable multicast routing on {name}",
                 risk=Risk.SOME,
                 changes=(change,),
@@ -210,10 +216,10 @@ def _routers(network: Network) -> Iterator[Move]:
             )
 
 
-def _vxlans(network: Network) -> Iterator[Move]:
+def _vxlans(network: Network) -> Iterator[CandidateChange]:
     for name, vxlan in network.vxlans.items():
         if vxlan.on_port:
             change = (("network", "vxlans", name, "on_port"), "null")
-            yield Move(
+            yield CandidateChange(
                 text=f"attach {name} to the bridge on every hypervisor", risk=Risk.NONE, changes=(change,)
             )

@@ -10,7 +10,7 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.tools import CorosyncUse
-from multicast_harness.workflows.fix.model import Move, Risk
+from multicast_harness.workflows.fix.model import CandidateChange, Risk
 
 _IPV4 = 4
 _ORGANISATION = IPv4Network("239.192.0.0/14")
@@ -23,7 +23,7 @@ _MAX_UNICAST_NODES = 4
 """The largest cluster for which the Proxmox VE documentation recommended unicast (transport udpu)."""
 
 
-def of_groups(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
+def group_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]:
     """Propose a unique group that no switch treats specially (RFC 2365 section 6.2)."""
     groups = {stream.name: stream.group for stream in plan.streams} | {
         tool.name: tool.heard_group for tool in plan.tools
@@ -34,24 +34,24 @@ def of_groups(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
         if group is not None and group.version == _IPV4 and (group not in _ORGANISATION or group in shared):
             own = _ORGANISATION[_FIRST_GROUP + number]
             change = (("traffic", name, "group"), str(own))
-            yield Move(
+            yield CandidateChange(
                 text=f"change the multicast group of {name} to {own}", risk=Risk.SOME, changes=(change,)
             )
 
 
-def of_sizes(variant: LoadedVariant) -> Iterator[Move]:
+def packet_size_changes(variant: LoadedVariant) -> Iterator[CandidateChange]:
     """Propose smaller packets for streams that send large ones."""
     for name, traffic in variant.scenario.traffic.items():
         size = getattr(traffic, "size", None) if not isinstance(traffic, CorosyncUse) else None
         for mtu in (_DEFAULT_MTU, _SMALLER_MTU):
             if size is not None and size > mtu - _HEADERS:
                 change = (("traffic", name, "size"), str(mtu - _HEADERS))
-                yield Move(
+                yield CandidateChange(
                     text=f"reduce the packet size of {name} to {mtu} bytes", risk=Risk.SOME, changes=(change,)
                 )
 
 
-def of_clusters(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
+def cluster_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]:
     """Yield the candidate changes to the corosync configuration."""
     tools = {tool.name: tool for tool in plan.tools if isinstance(tool, PlanCorosync)}
     for name, use in variant.scenario.traffic.items():
@@ -60,16 +60,18 @@ def of_clusters(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
         place, tool = ("traffic", name), tools[name]
         if use.except_:
             change = ((*place, "except"), "null")
-            yield Move(
+            yield CandidateChange(
                 text=f"use the same configuration on all nodes of {name}", risk=Risk.NONE, changes=(change,)
             )
         networks = len({host.node or host.name for host in plan.routers if host.forwards}) + 1
         if tool.hops < networks and tool.transport.needs_multicast:
             change = ((*place, "ttl"), str(networks))
-            yield Move(text=f"set ttl to {networks} for {name}", risk=Risk.NONE, changes=(change,))
+            yield CandidateChange(text=f"set ttl to {networks} for {name}", risk=Risk.NONE, changes=(change,))
         if tool.net_mtu > _DEFAULT_MTU:
             change = ((*place, "netmtu"), str(_DEFAULT_MTU))
-            yield Move(text=f"set netmtu to {_DEFAULT_MTU} for {name}", risk=Risk.NONE, changes=(change,))
+            yield CandidateChange(
+                text=f"set netmtu to {_DEFAULT_MTU} for {name}", risk=Risk.NONE, changes=(change,)
+            )
         if tool.transport.needs_multicast:
             count = len(tool.hosts)
             more = (
@@ -77,7 +79,7 @@ def of_clusters(variant: LoadedVariant, plan: Plan) -> Iterator[Move]:
                 if count > _MAX_UNICAST_NODES
                 else ""
             )
-            yield Move(
+            yield CandidateChange(
                 text=f"switch {name} to unicast (transport udpu)",
                 risk=Risk.MUCH,
                 changes=(((*place, "transport"), "udpu"),),

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from multicast_harness.scenario.network import Link, Network
-from multicast_harness.workflows.fix.model import Move, Place, Risk
+from multicast_harness.workflows.fix.model import CandidateChange, Place, Risk
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -25,7 +25,7 @@ class _Port:
     count: int = 1
 
 
-def of_vlans(network: Network) -> Iterator[Move]:
+def vlan_changes(network: Network) -> Iterator[CandidateChange]:
     """Yield a change for each node or host bridge that is not in the most common VLAN."""
     ports = [*_nodes(network), *_bridges(network)]
     counted: Counter[int] = Counter()
@@ -38,7 +38,7 @@ def of_vlans(network: Network) -> Iterator[Move]:
         if port.vlan != most:
             written = [word.format(vlan=most) for word in port.words]
             value = json.dumps(written) if len(written) > 1 else written[0]
-            yield Move(
+            yield CandidateChange(
                 text=f"move {port.name} to VLAN {most}", risk=Risk.NONE, changes=((port.place, value),)
             )
 

@@ -13,7 +13,7 @@ from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Igmp, Record
 from multicast_harness.plan.types.model import ActionKind, PeerKind, Plan, PlanStream
 
-SAME_S = 15.0
+TOLERANCE_S = 15.0
 """Shorter intervals are ignored and closer changes count as simultaneous, as hosts respond at random times.
 """
 _ALMOST_ALL, _ALMOST_NONE = 0.98, 0.02
@@ -71,7 +71,7 @@ def _delivery(history: History, plan: Plan, last_query_s: float | None) -> str:
 def _intervals(stream: PlanStream, row: bytearray | None) -> Iterator[Interval]:
     """Convert a pair's per-datagram reception to intervals of reception and loss."""
     count = stream.sequence_at(stream.stop_s)
-    short = SAME_S / stream.period_s
+    short = TOLERANCE_S / stream.period_s
     received = [row is not None and row[number] > 0 for number in range(count)]
     began, number = 0, 0
     while number < count:
@@ -100,7 +100,8 @@ def _pairs_in_words(pairs: list[tuple[Interval, ...]], last_query_s: float | Non
 
 def _alike(first: tuple[Interval, ...], other: tuple[Interval, ...]) -> bool:
     return len(first) == len(other) and all(
-        a.heard == b.heard and abs(a.from_s - b.from_s) <= SAME_S for a, b in zip(first, other, strict=True)
+        a.heard == b.heard and abs(a.from_s - b.from_s) <= TOLERANCE_S
+        for a, b in zip(first, other, strict=True)
     )
 
 

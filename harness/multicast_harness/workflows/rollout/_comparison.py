@@ -6,22 +6,22 @@ from collections.abc import Callable
 from contextlib import closing
 from dataclasses import dataclass, replace
 
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.plan.build import build
 from multicast_harness.scenario.loader import LoadedVariant
-from multicast_harness.workflows.emit.network import changed
-from multicast_harness.workflows.emit.rollout import fast_answers, version_3
+from multicast_harness.workflows.emit.network import commands_for_changes
+from multicast_harness.workflows.emit.rollout import igmpv3_commands, short_response_commands
 from multicast_harness.workflows.rollout._networks import Network
 from multicast_harness.workflows.rollout.delivery_check import (
     HOUR_S,
+    DeliveryResult,
     Loss,
     Pair,
-    Situation,
-    hour,
-    reasons,
-    situations,
+    explain_losses,
+    one_hour_scenario,
+    predict_delivery,
 )
-from multicast_harness.workflows.rollout.transition import Precaution, Way, ways
+from multicast_harness.workflows.rollout.transition import Precaution, TransitionResult, predict_transitions
 
 _TOLERANCE_S = 30
 """An existing loss may grow by this much, because hosts answer queries after a random delay."""
@@ -31,8 +31,8 @@ _TOLERANCE_S = 30
 class Difference:
     """One simulated hour before and after the change. Pairs from earlier runs are omitted."""
 
-    today: Situation
-    planned: Situation
+    today: DeliveryResult
+    planned: DeliveryResult
     worse: dict[Pair, Loss]
     better: dict[Pair, Loss]
 
@@ -43,7 +43,7 @@ class Comparison:
 
     network: Network
     differences: tuple[Difference, ...]
-    transition: tuple[Way, ...]
+    transition: tuple[TransitionResult, ...]
 
     @property
     def worse(self) -> list[Pair]:
@@ -61,10 +61,10 @@ class Comparison:
         )
 
 
-def compare(network: Network, campaign: Campaign, on_progress: Callable[[str], None]) -> Comparison:
+def compare(network: Network, campaign: Batch, on_progress: Callable[[str], None]) -> Comparison:
     """Simulate an hour of both networks, and the same hour with a restart of each switch."""
-    simulated: list[Situation] = []
-    with closing(situations((network.today, network.planned), campaign)) as predicted:
+    simulated: list[DeliveryResult] = []
+    with closing(predict_delivery((network.today, network.planned), campaign)) as predicted:
         for situation in predicted:
             simulated.append(situation)
             on_progress(
@@ -83,7 +83,9 @@ def compare(network: Network, campaign: Campaign, on_progress: Callable[[str], N
         worse = {p: losses[p] for p in before.pairs if p not in seen_worse and _is_worse(before, losses, p)}
         better = {p: loss for p, loss in before.losses.items() if p not in losses and p not in seen_better}
         if any(not loss.why for loss in worse.values()):
-            why = campaign.answer(reasons, build(hour(network.planned, planned.restarted)))
+            why = campaign.answer(
+                explain_losses, build(one_hour_scenario(network.planned, planned.restarted))
+            )
             worse = {pair: replace(loss, why=loss.why or why[pair]) for pair, loss in worse.items()}
         seen_worse |= worse.keys()
         seen_better |= better.keys()
@@ -92,7 +94,7 @@ def compare(network: Network, campaign: Campaign, on_progress: Callable[[str], N
     return Comparison(network=network, differences=tuple(differences), transition=transition)
 
 
-def _transition(network: Network, campaign: Campaign) -> tuple[Way, ...]:
+def _transition(network: Network, campaign: Batch) -> tuple[TransitionResult, ...]:
     """Simulate applying the change. This is possible only if all hosts and links stay in place."""
     today, planned = (
         (
@@ -103,17 +105,17 @@ def _transition(network: Network, campaign: Campaign) -> tuple[Way, ...]:
     )
     if today != planned:
         return ()
-    before, after = hour(network.today), hour(network.planned)
-    return tuple(ways(before, build(after), _available_precautions(before, after), campaign))
+    before, after = one_hour_scenario(network.today), one_hour_scenario(network.planned)
+    return tuple(predict_transitions(before, build(after), _available_precautions(before, after), campaign))
 
 
-def _is_worse(today: Situation, planned: dict[Pair, Loss], pair: Pair) -> bool:
+def _is_worse(today: DeliveryResult, planned: dict[Pair, Loss], pair: Pair) -> bool:
     if pair not in planned:
         return False
     return pair not in today.losses or planned[pair].lasts_s > today.losses[pair].lasts_s + _TOLERANCE_S
 
 
-def _removed(pair: Pair, planned: Situation) -> Loss:
+def _removed(pair: Pair, planned: DeliveryResult) -> Loss:
     """Return the loss for a pair in which at least one host has left the VLAN."""
     hosts = [name for name in pair if name not in planned.nodes]
     verb = "is" if len(hosts) == 1 else "are"
@@ -125,9 +127,9 @@ def _available_precautions(before: LoadedVariant, after: LoadedVariant) -> tuple
     old, new = before.scenario.network, after.scenario.network
     if old.switches.keys() != new.switches.keys() or old.bridges.keys() != new.bridges.keys():
         return tuple(Precaution)
-    parts = changed(old, new)
+    parts = commands_for_changes(old, new)
     unavailable = {
-        Precaution.VERSION_3: version_3(parts) is None,
-        Precaution.FAST_ANSWERS: fast_answers(parts) is None,
+        Precaution.VERSION_3: igmpv3_commands(parts) is None,
+        Precaution.FAST_ANSWERS: short_response_commands(parts) is None,
     }
     return tuple(precaution for precaution in Precaution if not unavailable.get(precaution))

@@ -7,14 +7,14 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness.assumptions import Assumption, AssumptionKind, AssumptionTopic
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import ScenarioError
 from multicast_harness.ingest.configs.base.line_coverage import MULTICAST_CONTROL_SYNTAX
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._redaction import redact_draft
-from multicast_harness.ingest.draft._repair import fitted
+from multicast_harness.ingest.draft._repair import fit_to_scenario
 from multicast_harness.ingest.draft._site import named_switches
-from multicast_harness.ingest.draft.cabling import cabling
+from multicast_harness.ingest.draft.cabling import discover_links
 from multicast_harness.ingest.draft.evidence import Evidence
 from multicast_harness.ingest.draft.model import Draft
 from multicast_harness.ingest.draft.network import draft
@@ -73,7 +73,7 @@ class ChangeCheck:
                 )
         return tuple(network for network in networks if network.is_changed)
 
-    def run(self, campaign: Campaign, on_progress: Callable[[str], None]) -> Result:
+    def run(self, campaign: Batch, on_progress: Callable[[str], None]) -> Result:
         """Account for the changed lines, and simulate the changed networks."""
         findings = [*self._pairing.findings, *self._unverified_lines(), *self._obstructed_changes()]
         unverified = [finding for finding in findings if isinstance(finding, Unverified)]
@@ -119,7 +119,7 @@ class ChangeCheck:
             today = self._draft(devices, self._old, self._vlan)
         switches = {name: pair.old for name, pair in self._switches.items()}
         addresses = {node.name: node.address for node in today.nodes}
-        cables = cabling(
+        cables = discover_links(
             {name: found.device for name, found in switches.items()}, self._neighbours, addresses
         )
         return Inventory(
@@ -155,7 +155,7 @@ class ChangeCheck:
         evidence = Evidence(neighbours=list(self._neighbours), rules=rules)
         clusters = [(file.cluster, file.cluster_text) for file in (*self._old, *files) if file.cluster]
         cluster, text = clusters[-1] if any(file.cluster for file in self._old) else (None, "")
-        return fitted(redact_draft(draft(devices, cluster, text, vlan, evidence), devices), devices)
+        return fit_to_scenario(redact_draft(draft(devices, cluster, text, vlan, evidence), devices), devices)
 
     def _skipped_vlans(self) -> tuple[int, ...]:
         if self._vlan is None:

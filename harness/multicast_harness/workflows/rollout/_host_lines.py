@@ -8,10 +8,10 @@ from dataclasses import replace
 
 from multicast_harness.assumptions import Assumption
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.model import Bridge, Device, Port, Routed
+from multicast_harness.ingest.configs.base.model import Bridge, Device, Port, RoutedInterface
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.read import Configuration
-from multicast_harness.ingest.draft.uplinks import is_in, uplink
+from multicast_harness.ingest.draft.uplinks import is_in_subnet, uplink
 from multicast_harness.workflows.rollout._inventory import Inventory
 from multicast_harness.workflows.rollout._line_diff import Change, Unverified
 
@@ -98,7 +98,9 @@ def _keeps_interfaces(old: Device, new: Device, inventory: Inventory) -> bool:
         old.cluster == new.cluster
         and existing.isdisjoint(enslaved)
         and inventory.cluster.vlan not in tags
-        and not any(is_in(node.address, address) for address in addresses for node in inventory.cluster.nodes)
+        and not any(
+            is_in_subnet(node.address, address) for address in addresses for node in inventory.cluster.nodes
+        )
         and not any(inventory.is_conflicting(address, old) for address in addresses)
     )
 
@@ -113,7 +115,7 @@ def _is_kept(old: object, new: object) -> bool:
     if isinstance(old, Port) and isinstance(new, Port):
         allowed = old.allowed if _has_more_vlans(old.allowed, new.allowed) else new.allowed
         return old == replace(new, description=old.description, allowed=allowed)
-    if isinstance(old, Routed) and isinstance(new, Routed):
+    if isinstance(old, RoutedInterface) and isinstance(new, RoutedInterface):
         return old == replace(new, description=old.description)
     return old == new
 

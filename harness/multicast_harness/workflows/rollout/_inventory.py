@@ -11,12 +11,12 @@ from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base.model import Device, Port
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._port_usage import SPARE, Interface, interfaces
-from multicast_harness.ingest.draft.cabling import Cabling
-from multicast_harness.ingest.draft.links import cable_ends
+from multicast_harness.ingest.draft.cabling import DiscoveredLinks
+from multicast_harness.ingest.draft.links import switch_link_ends
 from multicast_harness.ingest.draft.model import Draft
-from multicast_harness.ingest.draft.names import speaks_of
+from multicast_harness.ingest.draft.names import mentions
 from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
-from multicast_harness.ingest.draft.uplinks import is_in
+from multicast_harness.ingest.draft.uplinks import is_in_subnet
 
 _OTHER_NETWORKS = re.compile(r"^\s*device\s*\{|ring[1-7]_addr", re.MULTILINE)
 """A quorum device or a further link in corosync.conf."""
@@ -28,7 +28,7 @@ class Inventory:
 
     switches: Mapping[str, Configuration]
     hosts: Sequence[Configuration]
-    cables: Cabling
+    cables: DiscoveredLinks
     cluster: Draft
     cluster_uses_multicast: bool
     only_vlan: int | None = None
@@ -57,7 +57,9 @@ class Inventory:
     def link_ports(self) -> frozenset[tuple[str, str]]:
         """The ports that connect two of the switches, as (switch, port)."""
         devices = {name: found.device for name, found in self.switches.items()}
-        return frozenset((end.switch, end.port.name) for end in cable_ends(devices, self.cables) if end.port)
+        return frozenset(
+            (end.switch, end.port.name) for end in switch_link_ends(devices, self.cables) if end.port
+        )
 
     @cached_property
     def endpoints(self) -> dict[int, list[tuple[str, Interface]]]:
@@ -94,7 +96,10 @@ class Inventory:
     def is_conflicting(self, address: str, device: Device) -> bool:
         """Whether a new address of a device is already taken, or overlaps one of the device's own subnets."""
         host = address.partition("/")[0]
-        overlaps = (is_in(host, own) or is_in(own.partition("/")[0], address) for own in _addresses(device))
+        overlaps = (
+            is_in_subnet(host, own) or is_in_subnet(own.partition("/")[0], address)
+            for own in _addresses(device)
+        )
         return host in self._taken_addresses or any(overlaps)
 
     @cached_property
@@ -132,7 +137,7 @@ def is_multi_chassis(device: Device) -> bool:
 
 def names_any(description: str, names: Collection[str]) -> bool:
     """Whether a port description names one of the devices."""
-    return bool(description) and any(speaks_of(description, name) for name in names)
+    return bool(description) and any(mentions(description, name) for name in names)
 
 
 def with_old_cabling(name: str, old: Device, new: Configuration, in_use: Collection[str]) -> Configuration:

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Clause, Fate
+from multicast_harness.ingest.configs.base.line_coverage import Clause, LineStatus
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._redaction import redacted_lines
 from multicast_harness.ingest.draft._site import quote
@@ -120,16 +120,16 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
     ledger, is_switch = configuration.ledger, bool(configuration.platform.profile)
     for line, fate, note in ledger:
         impact, clauses, subjects = ledger.impact(line), ledger.clauses(line), ledger.subjects(line)
-        if line.number in outputs or (fate is Fate.WITHOUT_INFLUENCE and impact is Impact.NONE):
+        if line.number in outputs or (fate is LineStatus.WITHOUT_INFLUENCE and impact is Impact.NONE):
             continue
-        if is_switch and not clauses and (fate is Fate.USED or ledger.is_continuation(line)):
+        if is_switch and not clauses and (fate is LineStatus.USED or ledger.is_continuation(line)):
             continue  # the line only opens a block or continues another line, whose clauses are compared
         for clause in clauses or (Clause(subjects, _REVISION.sub("", " ".join(line.text.split()))),):
             yield Setting(
                 file=ledger.source,
                 line=line,
                 clause=clause,
-                is_used=fate is Fate.USED,
+                is_used=fate is LineStatus.USED,
                 impact=impact,
                 note=note,
                 subjects=subjects,

@@ -11,8 +11,8 @@ from multicast_harness.ingest.configs.base.model import Port
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._port_usage import Interface, interfaces
 from multicast_harness.ingest.draft.evidence import Evidence, Neighbour
-from multicast_harness.ingest.draft.model import Draft, Written
-from multicast_harness.ingest.draft.names import called, name_of
+from multicast_harness.ingest.draft.model import Draft, ScenarioValue
+from multicast_harness.ingest.draft.names import match_device_name, to_scenario_name
 from multicast_harness.ingest.draft.network import draft
 from multicast_harness.ingest.draft.text import network_text
 from multicast_harness.workflows.rollout._inventory import Inventory, names_any
@@ -56,7 +56,7 @@ def _has_querier(network: Draft) -> bool:
 def flooded(network: Network) -> Network:
     """Return a network without snooping or firewalls, in which multicast reaches whatever unicast reaches."""
 
-    def without_snooping(settings: Mapping[str, Written]) -> Mapping[str, Written]:
+    def without_snooping(settings: Mapping[str, ScenarioValue]) -> Mapping[str, ScenarioValue]:
         kept = {key: value for key, value in settings.items() if key in {"profile", "mtu"}}
         vlans = settings.get("vlans")
         if isinstance(vlans, Mapping):
@@ -88,7 +88,9 @@ class OtherVlans:
         self._ports = [
             {name: interfaces(found.device) for name, found in side.items()} for side in self._sides
         ]
-        between_switches = [found for found in neighbours if called(found.name, inventory.switches)]
+        between_switches = [
+            found for found in neighbours if match_device_name(found.name, inventory.switches)
+        ]
         self._evidence = Evidence(neighbours=between_switches)
 
     @cached_property
@@ -183,11 +185,13 @@ def _without_subnet(state: Sequence[tuple[str, object]]) -> Hashable:
 
 def _host_names(sample: Sequence[_Endpoint], switches: Mapping[str, object]) -> list[str]:
     """Name each host after the first word of its port's description, or after the port."""
-    described = [name_of("".join(port.port.description.split()[:1]).replace(".", "-")) for _, port in sample]
+    described = [
+        to_scenario_name("".join(port.port.description.split()[:1]).replace(".", "-")) for _, port in sample
+    ]
     counts = Counter(name.lower() for name in (*described, *switches))
     return [
         name
         if name and counts[name.lower()] == 1
-        else name_of(f"{switch}-{port.port.name}".replace(".", "-"))
+        else to_scenario_name(f"{switch}-{port.port.name}".replace(".", "-"))
         for name, (switch, port) in zip(described, sample, strict=True)
     ]

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness.ingest.input_files import Given, InputFileError, take
+from multicast_harness.ingest.input_files import InputFileError, ParsedInputs, parse_input_file
 from multicast_harness.scenario.loader import SUFFIX
 from multicast_harness.workflows.rollout._snapshot import InputFile
 
@@ -76,13 +76,13 @@ def _read(name: str, path: Path, platform: str = "") -> InputFile:
             file = replace(file, digest=hashlib.file_digest(stream, "sha256").digest())
     except OSError as error:
         return replace(file, problem=f"the file cannot be read: {(error.strerror or str(error)).lower()}")
-    given = Given()
+    given = ParsedInputs()
     try:
-        take(given, str(path), "")
+        parse_input_file(given, str(path), "")
         if platform and any(
             found.platform.profile and found.platform.name != platform for found in given.devices
         ):
-            take(given := Given(), str(path), platform)
+            parse_input_file(given := ParsedInputs(), str(path), platform)
     except InputFileError as error:
         return replace(file, problem=str(error))
     if not given.devices:

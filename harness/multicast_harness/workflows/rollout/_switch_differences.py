@@ -12,11 +12,11 @@ from enum import Enum, auto
 
 from multicast_harness.ingest.configs._unmodelled import CONSUMED, PER_PORT, UNMODELLED
 from multicast_harness.ingest.configs.base.line_coverage import vlan_subject
-from multicast_harness.ingest.configs.base.model import Device, Feature, Groups, Port, Routed, State
+from multicast_harness.ingest.configs.base.model import Device, Feature, Groups, Port, RoutedInterface, State
 from multicast_harness.ingest.draft._port_usage import KNOWN_MODES, Interface, interfaces
-from multicast_harness.ingest.draft.names import is_of_management
+from multicast_harness.ingest.draft.names import is_management_port
 from multicast_harness.ingest.draft.ports import carries
-from multicast_harness.ingest.draft.switch_settings import of_vlan
+from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.workflows.rollout._inventory import Inventory, is_multi_chassis, names_any
 
 _JUMBO = 9000
@@ -100,7 +100,7 @@ def _used_port(old: Interface, new: Interface | None, inventory: Inventory) -> I
         } & PER_PORT.keys()
         reason = f"VLAN tagging on {name} changes" if tagging else f"a setting of {name} changes"
         yield Concern(Topic.VLAN if tagging else Topic.OTHER, (name,), f"{reason}, which is not modelled")
-    size, new_size = (found.device.longest_packet(found.port) for found in (old, new))
+    size, new_size = (found.device.max_packet_size(found.port) for found in (old, new))
     was_default = old.port.mtu is None and old.group.mtu is None and old.device.mtu is None
     if new_size < size or (was_default and size < new_size < _JUMBO - new.device.header):
         reason = "the MTU may decrease, and the cluster's packet size is not evaluated"
@@ -198,7 +198,7 @@ def _vlans(old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]:
 def _routed(old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]:
     for name, before in old.routed.items():
         after = new.routed.get(name)
-        if before.is_down or (is_of_management(name) and not is_multi_chassis(old)):
+        if before.is_down or (is_management_port(name) and not is_multi_chassis(old)):
             continue
         if inventory.only_vlan not in {None, before.vlan}:
             continue
@@ -221,7 +221,7 @@ def _routed(old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]
             )
 
 
-def _reachability(interface: Routed) -> tuple[object, ...]:
+def _reachability(interface: RoutedInterface) -> tuple[object, ...]:
     return interface.address, interface.vlan, interface.vrf, interface.is_down
 
 
@@ -249,7 +249,7 @@ def multicast_settings(device: Device, vlan: int) -> dict[str, object]:
         values = {field.name: getattr(interface, field.name) for field in fields(interface)}
         values = {key: value for key, value in (values | interface.settings).items() if key not in skipped}
         settings |= {f"interface.{key}": value for key, value in values.items()}
-        settings |= {"mld.interface": True} if interface.asks_mld else {}
+        settings |= {"mld.interface": True} if interface.is_mld_querier else {}
     return settings
 
 
@@ -273,7 +273,7 @@ def _multicast(old: Device, new: Device, vlan: int, inventory: Inventory) -> Ite
         before != after
         and len(endpoints) == 1
         and endpoints[0][1].is_trunk
-        and of_vlan(old, vlan).get("querier")
+        and vlan_settings(old, vlan).get("querier")
     ):
         reason = f"all hosts of VLAN {vlan} are behind one trunk, so the VLAN cannot be simulated"
         yield Concern(Topic.MULTICAST, subjects, reason)

@@ -11,7 +11,7 @@ from multicast_harness.ingest.configs.base.line_coverage import vlan_subject
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._port_usage import interfaces
-from multicast_harness.ingest.draft.names import is_of_management
+from multicast_harness.ingest.draft.names import is_management_port
 from multicast_harness.workflows.rollout._inventory import Inventory, is_multi_chassis
 from multicast_harness.workflows.rollout._line_diff import Change, Setting, Unverified
 from multicast_harness.workflows.rollout._switch_differences import Concern, Topic
@@ -143,6 +143,6 @@ def _idle_subjects(switch: str, old: Device, new: Device, inventory: Inventory) 
         in_use = {name: port for name, port in in_use.items() if port.forwards(inventory.only_vlan)}
     idle = {*interfaces(old), *interfaces(new)} - {*in_use, *old.routed}
     if not is_multi_chassis(old):  # the peers of an MLAG pair often monitor each other there
-        idle |= {name for name in (*old.routed, *new.routed) if is_of_management(name)}
+        idle |= {name for name in (*old.routed, *new.routed) if is_management_port(name)}
     vlans = {*old.vlans, *old.named, *new.vlans, *new.named} - inventory.active_vlans
     return idle | set(map(vlan_subject, vlans))

@@ -12,7 +12,7 @@ from pathlib import Path
 from multicast_harness.analysis.explanation.trace import explain
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.errors import HarnessError
 from multicast_harness.ingest.draft.model import Draft
@@ -42,7 +42,7 @@ Pair = tuple[str, str]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Situation:
+class DeliveryResult:
     """The losses per pair in one simulated hour. ``restarted`` is the switch restarted halfway, if any."""
 
     restarted: str = ""
@@ -55,13 +55,15 @@ class Situation:
         return tuple(permutations(self.nodes, 2))
 
 
-def situations(drafts: Sequence[Draft], by: Campaign | None = None) -> Generator[Situation]:
+def predict_delivery(drafts: Sequence[Draft], by: Batch | None = None) -> Generator[DeliveryResult]:
     """Yield one situation for each draft and each of its ``restarts``, without the causes of the losses.
 
     ``by`` runs the predictions. By default they run locally. Raises HarnessError.
     """
     runs = [(draft, restarted) for draft in drafts for restarted in restarts(draft)]
-    with closing((by or Campaign()).answers(heard, lambda n: build(hour(*runs[n])), len(runs))) as found:
+    with closing(
+        (by or Batch()).answers(measure_delivery, lambda n: build(one_hour_scenario(*runs[n])), len(runs))
+    ) as found:
         for (_, restarted), result in zip(runs, found, strict=True):
             if isinstance(result, HarnessError):
                 raise result
@@ -73,7 +75,7 @@ def restarts(draft: Draft) -> tuple[str, ...]:
     return ("", *(switch.name for switch in draft.switches))
 
 
-def hour(draft: Draft, restarted: str = "") -> LoadedVariant:
+def one_hour_scenario(draft: Draft, restarted: str = "") -> LoadedVariant:
     """Return a one-hour scenario in which every node sends to all others. Raises ScenarioError."""
     steps = f"[{{at: {RESTART_S}s, restart_switch: {restarted}}}]" if restarted else "[]"
     text = f"""\
@@ -94,14 +96,14 @@ expect:
         return load(path).variants[0]
 
 
-def heard(found: Prediction) -> Situation:
+def measure_delivery(found: Prediction) -> DeliveryResult:
     """Return the losses in a predicted hour, ignoring those within the recovery time after a restart."""
     history = History(found.records, found.outcome.plan)
     (stream,) = history.plan.streams
-    return Situation(nodes=stream.senders, losses=_losses(history, stream))
+    return DeliveryResult(nodes=stream.senders, losses=_losses(history, stream))
 
 
-def reasons(found: Prediction) -> dict[Pair, str]:
+def explain_losses(found: Prediction) -> dict[Pair, str]:
     """Return the cause of the first loss of each pair. This is much slower than the prediction itself."""
     history = History(found.records, found.outcome.plan)
     (stream,) = history.plan.streams

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from multicast_harness.scenario.source.duration import text as seconds
-from multicast_harness.workflows.rollout.transition import Loss, Way, best
+from multicast_harness.workflows.rollout.transition import Loss, TransitionResult, least_disruptive
 
 
-def until_then(loss: Loss | None) -> Iterator[str]:
+def format_forecast(loss: Loss | None) -> Iterator[str]:
     """Yield a message about the loss that occurs if nothing is changed."""
     if loss is not None and loss.at_s >= 1:
         yield (
@@ -19,18 +19,18 @@ def until_then(loss: Loss | None) -> Iterator[str]:
         yield f"if nothing is changed: {loss.receiver} receives no multicast from {loss.sender}"
 
 
-def told(ways: Iterable[Way]) -> Iterator[str]:
+def format_transition(ways: Iterable[TransitionResult]) -> Iterator[str]:
     """Yield the loss when the change is applied directly, and the best precaution if one reduces it."""
     found = tuple(ways)
     if not found:
         return
-    yield f"while the change is applied: {lost(found[0])}"
-    better = best(found)
+    yield f"while the change is applied: {describe_loss(found[0])}"
+    better = least_disruptive(found)
     if better is not None and better.first:
-        yield f"  {better.first}: {lost(better)}"
+        yield f"  {better.first}: {describe_loss(better)}"
 
 
-def lost(way: Way) -> str:
+def describe_loss(way: TransitionResult) -> str:
     """Describe the effect of a change on the receivers."""
     cut_off = _cut_off(way)
     if not way.gaps:
@@ -43,7 +43,7 @@ def lost(way: Way) -> str:
     return f"{losing} of {way.nodes} nodes {verb} multicast for up to {seconds(worst.lasts_s)}: {first}{when}"
 
 
-def _cut_off(way: Way) -> str:
+def _cut_off(way: TransitionResult) -> str:
     """Describe when the previously cut-off nodes recover. Return an empty string if there are none."""
     count = len(way.cut_off)
     if not count:

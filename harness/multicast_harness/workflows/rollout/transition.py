@@ -17,7 +17,7 @@ from typing import Literal
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.errors import HarnessError
 from multicast_harness.net.protocols.dialect import Dialect
@@ -27,11 +27,11 @@ from multicast_harness.plan.build import build
 from multicast_harness.plan.types.by_protocol import ByProtocol
 from multicast_harness.plan.types.model import Action, ActionKind, Plan, PlanStream
 from multicast_harness.plan.types.streams import Cast
-from multicast_harness.scenario.loader import LoadedVariant, revised
+from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.profiles import DataPlane
 from multicast_harness.scenario.source import Mapping, parse, put
 
-AGED_S = 600
+SETTLING_TIME_S = 600
 """Longer than the default membership, router port and querier timeouts of every platform."""
 _OBSERVED_S = 300
 _FIRST_REPORTS_S = 12
@@ -74,7 +74,7 @@ class Precaution(StrEnum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Way:
+class TransitionResult:
     """The effect on the receivers of applying a change, with or without a precaution.
 
     ``gaps`` are interruptions of traffic that was delivered before the change. ``cut_off`` are the receivers
@@ -99,9 +99,9 @@ class Way:
         return not self.gaps and (self.heard_after_s or 0.0) <= _FIRST_REPORTS_S
 
 
-def forecast(variant: LoadedVariant, by: Campaign | None = None) -> Loss | None:
+def forecast(variant: LoadedVariant, by: Batch | None = None) -> Loss | None:
     """Return the first multicast loss if nothing is changed, or None if there is no loss."""
-    return (by or Campaign()).answer(first_loss, _observed_plan(variant))
+    return (by or Batch()).answer(first_loss, _observed_plan(variant))
 
 
 def first_loss(found: Prediction) -> Loss | None:
@@ -120,12 +120,12 @@ def first_loss(found: Prediction) -> Loss | None:
     return Loss(sender=first[1], receiver=first[2], at_s=stream.sent_at(first[0]))
 
 
-def ways(
+def predict_transitions(
     variant: LoadedVariant,
     after: Plan,
     precautions: Collection[Precaution] = tuple(Precaution),
-    by: Campaign | None = None,
-) -> Iterator[Way]:
+    by: Batch | None = None,
+) -> Iterator[TransitionResult]:
     """Yield the effects of applying the settings of ``after``, first directly and then with each precaution.
 
     Stop after the first result without loss. Yield nothing if no switch settings change. ``by`` runs the
@@ -150,7 +150,7 @@ def ways(
     def plan_of(number: int) -> Plan:
         return _with_change(today, tried[number][1])
 
-    with closing((by or Campaign()).answers(plain_way, plan_of, len(tried))) as found:
+    with closing((by or Batch()).answers(measure_transition, plan_of, len(tried))) as found:
         for (first, _), way in zip(tried, found, strict=True):
             if isinstance(way, HarnessError):
                 raise way
@@ -159,7 +159,7 @@ def ways(
                 return
 
 
-def best(found: Collection[Way]) -> Way | None:
+def least_disruptive(found: Collection[TransitionResult]) -> TransitionResult | None:
     """Return the result with the least loss, preferring the first on a tie. Return None if there is none."""
     return min(found, key=lambda way: (way.longest_s, way.heard_after_s or 0.0), default=None)
 
@@ -209,7 +209,7 @@ _PRECAUTIONS: dict[Precaution, Callable[[Plan, Settings, Settings], Settings]] =
 def _observed_plan(variant: LoadedVariant) -> Plan:
     """Return a longer plan of the variant, with one stream between the nodes that exchange its traffic."""
     steps = build(variant).actions
-    change_s = max((step.at_s for step in steps), default=0.0) + AGED_S
+    change_s = max((step.at_s for step in steps), default=0.0) + SETTLING_TIME_S
     traffic = f"{{group: 239.192.255.254, rate: 1/s, start: 0s, stop: {change_s + _OBSERVED_S}s}}"
     values = {
         ("duration",): f"{change_s + _OBSERVED_S}s",
@@ -224,7 +224,7 @@ def _observed_plan(variant: LoadedVariant) -> Plan:
             tree = changed
         return tree
 
-    plan = build(revised(variant, early=lambda tree: tree, late=late))
+    plan = build(revise_variant(variant, early=lambda tree: tree, late=late))
     stream = _observed_stream(plan)
     pairs = frozenset(_pairs(plan)) or frozenset(permutations(stream.senders, 2))
     senders = [host for host in stream.senders if any(host == sender for sender, _ in pairs)]
@@ -280,7 +280,7 @@ def _with_change(plan: Plan, settings: Settings) -> Plan:
     return replace(plan, actions=(*plan.actions, *steps))
 
 
-def plain_way(found: Prediction) -> Way:
+def measure_transition(found: Prediction) -> TransitionResult:
     """Measure the effect of a change. Each pair is classified by whether it worked just before."""
     plan = found.outcome.plan
     history = History(found.records, plan)
@@ -305,7 +305,7 @@ def plain_way(found: Prediction) -> Way:
                 after_s, lasts_s = (count * stream.period_s for count in lost)
                 gaps.append(Gap(sender=sender, receiver=receiver, after_s=after_s, lasts_s=lasts_s))
     latest = max(cut_off.values(), default=0)
-    return Way(
+    return TransitionResult(
         first="",
         nodes=len(stream.receivers),
         gaps=tuple(gaps),

@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from multicast_harness.errors import ExitCode
 from multicast_harness.workflows.sharding.partition import Shard
-from multicast_harness.workflows.sharding.record import Ran, Record, Settings
+from multicast_harness.workflows.sharding.record import Record, RunResult, Settings
 
 _Selected = frozenset[tuple[str, Settings]]
 
@@ -64,12 +64,12 @@ def latest(records: Iterable[Record]) -> list[Record]:
     return sorted(found.values(), key=lambda record: record.shard)
 
 
-def results(selection: Sequence[Record], last: Sequence[Record]) -> tuple[list[Ran], list[Ran]]:
+def results(selection: Sequence[Record], last: Sequence[Record]) -> tuple[list[RunResult], list[RunResult]]:
     """Return the results that count, and the failures that a repetition with exit code 0 has replaced.
 
     ``last`` holds the last attempt of each job in the selection. A skip replaces nothing but a skip.
     """
-    counted: dict[str, list[Ran]] = {}
+    counted: dict[str, list[RunResult]] = {}
     for record in last:
         for run in record.ran.values():
             counted.setdefault(run.name, []).append(run)
@@ -89,18 +89,18 @@ def results(selection: Sequence[Record], last: Sequence[Record]) -> tuple[list[R
     return [run for runs in counted.values() for run in runs], replaced
 
 
-def _repeats(later: Ran, earlier: Ran) -> bool:
+def _repeats(later: RunResult, earlier: RunResult) -> bool:
     if later.result.state == "skipped" and earlier.result.state != "skipped":
         return False
     return later.settings == earlier.settings
 
 
-def labelled(runs: Sequence[Ran]) -> list[Ran]:
+def labelled(runs: Sequence[RunResult]) -> list[RunResult]:
     """Label runs of the same name with the settings that distinguish them. The order is kept.
 
     JUnit viewers identify a test case by its name, and may show only one of several with the same name.
     """
-    by_name: dict[str, list[Ran]] = {}
+    by_name: dict[str, list[RunResult]] = {}
     for run in runs:
         by_name.setdefault(run.name, []).append(run)
     common = {name: set.intersection(*(set(run.settings) for run in same)) for name, same in by_name.items()}

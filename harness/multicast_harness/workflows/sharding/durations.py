@@ -23,12 +23,12 @@ from multicast_harness.engine.runner.load import expected_real_s
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.plan.types.model import Plan
 
-MOST_ENTRIES = 10_000
+MAX_ENTRIES = 10_000
 """Above this limit the longest entries are kept, since they matter most for balancing the shards."""
 _MARKER = "how many seconds runs took, for mcast run --shard"
 """A marker in every durations file, which ensures that no other file is overwritten."""
 _MAX_BYTES = 16 << 20
-"""Far more than ``MOST_ENTRIES`` entries need."""
+"""Far more than ``MAX_ENTRIES`` entries need."""
 _LOCK_LIMIT_S = 5.0
 _POLL_INTERVAL_S = 0.01
 
@@ -62,7 +62,7 @@ def name_of(plan: Plan, backend: str) -> str:
     return f"{shown.as_posix()}::{plan.variant}[{backend}]"
 
 
-class Measured:
+class DurationRecorder:
     """Collects the durations of a command's runs for the durations file."""
 
     def __init__(self, file: Path) -> None:
@@ -72,14 +72,14 @@ class Measured:
     def add(self, name: str, outcome: Outcome) -> None:
         """Record the duration of a run, unless it was interrupted or ended with an error."""
         if outcome.status is not None:
-            self._new[name] = took_s(outcome)
+            self._new[name] = total_duration_s(outcome)
 
     def close(self) -> str:
         """Store the durations. Return an error message, or an empty string."""
-        return enter(self._file, self._new)
+        return store(self._file, self._new)
 
 
-def took_s(outcome: Outcome) -> float:
+def total_duration_s(outcome: Outcome) -> float:
     """Return the duration of a run, including that of its comparison run."""
     return outcome.real_s + (0.0 if outcome.other is None else outcome.other.real_s)
 
@@ -120,7 +120,7 @@ def _content(file: Path) -> bytes:
     return content
 
 
-def enter(file: Path, new: Mapping[str, float]) -> str:
+def store(file: Path, new: Mapping[str, float]) -> str:
     """Merge new durations into the file. Return an error message, or an empty string.
 
     The file is replaced atomically, and concurrent writers wait for each other.
@@ -149,10 +149,10 @@ def _enter(file: Path, new: Mapping[str, float]) -> str:
 
 def _longest(entries: dict[str, float], new: Mapping[str, float]) -> dict[str, float]:
     """Limit the entries to the maximum, keeping new ones first and then the longest."""
-    if len(entries) <= MOST_ENTRIES:
+    if len(entries) <= MAX_ENTRIES:
         return entries
     order = sorted(entries, key=lambda name: (name not in new, -entries[name], name))
-    return {name: entries[name] for name in order[:MOST_ENTRIES]}
+    return {name: entries[name] for name in order[:MAX_ENTRIES]}
 
 
 def _text(entries: Mapping[str, float]) -> str:

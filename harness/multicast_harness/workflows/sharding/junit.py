@@ -12,7 +12,7 @@ from xml.etree import ElementTree as ET
 
 from multicast_harness.reporting.html.target import Kind
 from multicast_harness.reporting.text._assumptions import block
-from multicast_harness.workflows.sharding.record import Ran
+from multicast_harness.workflows.sharding.record import RunResult
 
 KIND = Kind(name="JUnit file", mark="<testsuite", starts=(b"<",))
 _ELEMENTS = {
@@ -29,7 +29,7 @@ _ILLEGAL = re.compile("[^\\t\\n\\r\\x20-\\ud7ff\\ue000-\\ufffd\\U00010000-\\U001
 """Characters that XML 1.0 cannot represent (section 2.2)."""
 
 
-def junit(ran: Sequence[Ran]) -> str:
+def junit(ran: Sequence[RunResult]) -> str:
     """Return the JUnit XML document for these runs."""
     cases = [_case(run) for run in ran]
     found = [element.tag for case in cases for element in case]
@@ -47,7 +47,7 @@ def junit(ran: Sequence[Ran]) -> str:
     return f'<?xml version="1.0" encoding="utf-8"?>\n{ET.tostring(root, encoding="unicode")}\n'
 
 
-def _case(run: Ran) -> ET.Element:
+def _case(run: RunResult) -> ET.Element:
     path, _, name = run.name.rpartition("::")
     case = ET.Element(
         "testcase",

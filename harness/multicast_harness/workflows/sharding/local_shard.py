@@ -9,12 +9,12 @@ from pathlib import Path
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.workflows.sharding._messages import overwritten_failures
 from multicast_harness.workflows.sharding.durations import Durations
-from multicast_harness.workflows.sharding.partition import Shard, cut
+from multicast_harness.workflows.sharding.partition import Shard, partition_by_duration
 from multicast_harness.workflows.sharding.record import Recorder, Settings
 
 
-class Part:
-    """The runs assigned to a shard, available after ``take``. ``folder`` contains its run folders."""
+class LocalShard:
+    """The runs assigned to a shard, available after ``assign``. ``folder`` contains its run folders."""
 
     def __init__(self, shard: Shard, parent: Path, *, compare: str = "", strict: bool = False) -> None:
         self._options = (*([f"compare={compare}"] if compare else []), *(["strict"] if strict else []))
@@ -25,7 +25,7 @@ class Part:
         """A sentence that states the size of this part and the source of the durations."""
         self.recorder = Recorder(self.folder)
 
-    def take(
+    def assign(
         self, selection: Mapping[str, tuple[Plan, str]], durations: Durations, *, records: bool = True
     ) -> None:
         """Partition a selection and start the record. Raises HostError.
@@ -33,7 +33,7 @@ class Part:
         ``selection`` maps each run's name to its plan and backend.
         """
         expected_s = {name: durations.expected_s(name, *run) for name, run in selection.items()}
-        parts = cut(expected_s, self.shard.of)
+        parts = partition_by_duration(expected_s, self.shard.of)
         self.own = frozenset(parts[self.shard.number - 1])
         self.told = self._summary(expected_s, durations)
         if records:

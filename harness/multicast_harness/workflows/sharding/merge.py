@@ -16,25 +16,25 @@ from multicast_harness.reporting.html.grid import Result
 from multicast_harness.scenario.loader import SUFFIX
 from multicast_harness.workflows.sharding._messages import overwritten_failures, scenarios
 from multicast_harness.workflows.sharding._selections import labelled, latest, results, selections
-from multicast_harness.workflows.sharding.partition import Cut, Shard
-from multicast_harness.workflows.sharding.record import Ran, Record, Settings
+from multicast_harness.workflows.sharding.partition import Shard, ShardAssignment
+from multicast_harness.workflows.sharding.record import Record, RunResult, Settings
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Merged:
+class MergedResults:
     """The runs that were executed (``made``) and those that were not (``lost``).
 
     ``problems`` gives the reasons for lost runs, with suggested fixes.
     """
 
-    made: tuple[Ran, ...]
-    lost: tuple[Ran, ...]
+    made: tuple[RunResult, ...]
+    lost: tuple[RunResult, ...]
     problems: tuple[str, ...]
     warnings: tuple[str, ...] = ()
     """Earlier failures that no longer count. They do not affect the exit code."""
 
     @property
-    def ran(self) -> tuple[Ran, ...]:
+    def ran(self) -> tuple[RunResult, ...]:
         """All selected runs, sorted by name."""
         return tuple(sorted((*self.made, *self.lost), key=_order))
 
@@ -46,10 +46,10 @@ class Merged:
         return (*wrong, *(run.exit_code for run in runs))
 
 
-def merge(records: Iterable[Record]) -> Merged:
+def merge(records: Iterable[Record]) -> MergedResults:
     """Merge the shard records of one or more selections."""
-    made: list[Ran] = []
-    lost: list[Ran] = []
+    made: list[RunResult] = []
+    lost: list[RunResult] = []
     problems: list[str] = []
     warnings: list[str] = []
     groups = selections(records)
@@ -68,7 +68,7 @@ def merge(records: Iterable[Record]) -> Merged:
         prefix = _distinction(settings, groups) if found else ""
         problems += (prefix + problem for problem in found)
     runs = labelled([*made, *lost])
-    return Merged(
+    return MergedResults(
         made=tuple(sorted(runs[: len(made)], key=_order)),
         lost=tuple(runs[len(made) :]),
         problems=tuple(problems),
@@ -76,11 +76,11 @@ def merge(records: Iterable[Record]) -> Merged:
     )
 
 
-def _order(run: Ran) -> tuple[str, str]:
+def _order(run: RunResult) -> tuple[str, str]:
     return run.name, run.label
 
 
-def _warnings(last: Sequence[Record], replaced: Sequence[Ran]) -> Iterator[str]:
+def _warnings(last: Sequence[Record], replaced: Sequence[RunResult]) -> Iterator[str]:
     if names := sorted({run.name for run in replaced}):
         yield f"{scenarios(names)} did not pass in an earlier attempt; only the last attempt counts"
     for record in last:
@@ -141,7 +141,7 @@ def _duplicate_shards(selection: Sequence[Record]) -> Iterator[str]:
 
 def _partition_mismatch(records: Sequence[Record], missing: Sequence[str]) -> str:
     """Return a message that the machines used different partitions, with the consequences and a fix."""
-    groups: dict[Cut, list[Shard]] = {}
+    groups: dict[ShardAssignment, list[Shard]] = {}
     for record in records:
         groups.setdefault(record.cut, []).append(record.shard)
     groups_text = " versus ".join(" and ".join(map(str, shards)) for shards in groups.values())
@@ -157,7 +157,7 @@ def _partition_mismatch(records: Sequence[Record], missing: Sequence[str]) -> st
     )
 
 
-def _remedy(cuts: Sequence[Cut]) -> str:
+def _remedy(cuts: Sequence[ShardAssignment]) -> str:
     if len({len(cut) for cut in cuts}) > 1:
         return (
             "the records specify different shard totals, so remove any records left over from an earlier run"
@@ -187,7 +187,7 @@ def _missing_reason(shard: Shard | None, present: Set[Shard]) -> str:
     return f"the scenario did not run because shard {shard} {state}; run that job again"
 
 
-def _never_ran(name: str, shard: Shard | None, present: Set[Shard], settings: Settings) -> Ran:
+def _never_ran(name: str, shard: Shard | None, present: Set[Shard], settings: Settings) -> RunResult:
     """Return a placeholder result for a run that was not executed."""
     why = _missing_reason(shard, present)
     path, _, run = name.rpartition("::")
@@ -201,6 +201,6 @@ def _never_ran(name: str, shard: Shard | None, present: Set[Shard], settings: Se
         reason=why,
         again=shlex.join(("mcast", "run", f"{path}::{variant}", "--backend", backend, *options)),
     )
-    return Ran(
+    return RunResult(
         name=name, exit_code=ExitCode.INTERRUPTED, real_s=0.0, result=result, text=why, settings=settings
     )

@@ -12,10 +12,10 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-MOST_SHARDS = 1000
+MAX_SHARDS = 1000
 """More than the number of machines that CI services allow per job (GitHub 256, GitLab 200)."""
 
-Cut = tuple[tuple[str, ...], ...]
+ShardAssignment = tuple[tuple[str, ...], ...]
 """The run names in each shard."""
 
 
@@ -35,20 +35,20 @@ class Shard:
         return f"shard-{self.number}-of-{self.of}"
 
 
-def shard(text: str) -> Shard:
+def parse_shard(text: str) -> Shard:
     """Parse a shard such as ``3/10``. Raises ValueError with a message for the user."""
     found = re.fullmatch(r"([0-9]{1,9})/([0-9]{1,9})", text.strip())
     if found is not None:
         number, of = int(found[1]), int(found[2])
-        if 1 <= number <= of <= MOST_SHARDS:
+        if 1 <= number <= of <= MAX_SHARDS:
             return Shard(number=number, of=of)
     raise ValueError(
         f"invalid shard {text!r}: expected NUMBER/TOTAL, such as 3/10 for the third of ten shards; "
-        f"NUMBER starts at 1, and TOTAL can be at most {MOST_SHARDS}"
+        f"NUMBER starts at 1, and TOTAL can be at most {MAX_SHARDS}"
     )
 
 
-def cut(durations_s: Mapping[str, float], of: int) -> Cut:
+def partition_by_duration(durations_s: Mapping[str, float], of: int) -> ShardAssignment:
     """Partition the names into ``of`` parts of about equal duration. Ties are broken by name."""
     parts: list[list[str]] = [[] for _ in range(of)]
     taken = [(0, number) for number in range(of)]

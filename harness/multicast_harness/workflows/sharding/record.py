@@ -18,12 +18,12 @@ from typing import Any
 
 import multicast_harness
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.errors import ExitCode, Problem, ScenarioError, unwritten
-from multicast_harness.reporting.html.grid import Result, result_from, result_of
+from multicast_harness.errors import ExitCode, Problem, ScenarioError, write_error
+from multicast_harness.reporting.html.grid import Result, result_from_data, result_of
 from multicast_harness.reporting.text import outcomes
 from multicast_harness.workflows.sharding._walk import walk
-from multicast_harness.workflows.sharding.durations import took_s
-from multicast_harness.workflows.sharding.partition import Cut, Shard
+from multicast_harness.workflows.sharding.durations import total_duration_s
+from multicast_harness.workflows.sharding.partition import Shard, ShardAssignment
 
 NAME = "shard.jsonl"
 PENDING = "shard.pending"
@@ -34,7 +34,7 @@ _STATES = ("passed", "skipped", "unverified", "inconclusive", "interrupted", "fa
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Ran:
+class RunResult:
     """The result of one run.
 
     ``text`` is its report if it did not pass, and ``folder`` is its current location.
@@ -72,9 +72,9 @@ class Record:
 
     file: Path
     shard: Shard
-    cut: Cut
+    cut: ShardAssignment
     began: str
-    ran: dict[str, Ran]
+    ran: dict[str, RunResult]
     settings: Mapping[str, Settings] = field(default_factory=dict)
     """The settings of every run in the partition, by name. Records of version 0.2.0 have none."""
     overwritten: tuple[str, ...] = ()
@@ -101,7 +101,7 @@ class Recorder:
         self.overwritten: tuple[str, ...] = ()
         """Failed runs of the previous record that this job does not repeat."""
 
-    def forget(self) -> None:
+    def mark_pending(self) -> None:
         """Withdraw the record of an earlier job, and mark this job as started. Raises HostError."""
         try:
             self._file.parent.mkdir(parents=True, exist_ok=True)
@@ -109,7 +109,7 @@ class Recorder:
                 self._file.replace(self._pending)
             self._pending.touch()
         except OSError as error:
-            raise unwritten(self._file, error) from error
+            raise write_error(self._file, error) from error
 
     def cancel(self) -> None:
         """Remove the trace of a job that succeeded without selecting any scenario."""
@@ -117,7 +117,9 @@ class Recorder:
             self._pending.unlink()
             self._pending.parent.rmdir()
 
-    def begin(self, shard: Shard, cut: Cut, settings: Mapping[str, Settings] | None = None) -> None:
+    def begin(
+        self, shard: Shard, cut: ShardAssignment, settings: Mapping[str, Settings] | None = None
+    ) -> None:
         """Write the first line, unless another process of this shard has done so. Raises HostError."""
         settings = settings or {}
         self.overwritten = self._unrepeated_failures(settings)
@@ -137,7 +139,7 @@ class Recorder:
                 file.write(_line(head))
             self._pending.unlink(missing_ok=True)
         except OSError as error:
-            raise unwritten(self._file, error) from error
+            raise write_error(self._file, error) from error
 
     def _unrepeated_failures(self, settings: Mapping[str, Settings]) -> tuple[str, ...]:
         try:
@@ -175,7 +177,7 @@ class Recorder:
             name,
             code,
             replace(result, reason=reason.partition("\n")[0] or result.reason),
-            real_s=round(took_s(outcome), 3),
+            real_s=round(total_duration_s(outcome), 3),
             folder=outcome.folder.name if outcome.folder else "",
             text="\n".join(filter(None, (reason, report))),
             kernel=outcome.kernel,
@@ -194,7 +196,7 @@ class Recorder:
             with self._file.open("ab", buffering=0) as file:
                 file.write(_line(data))
         except OSError as error:
-            self.problem = str(unwritten(self._file, error))
+            self.problem = str(write_error(self._file, error))
 
 
 def _line(data: dict[str, Any]) -> bytes:
@@ -225,7 +227,7 @@ def _parse(file: Path, lines: list[str]) -> Record:
     if not isinstance(shard.number, int) or not 1 <= shard.number <= shard.of == len(cut):
         raise ValueError(f"shard {shard} of {len(cut)}")
     settings = {name: _strings(values) for name, values in head.get("settings", {}).items()}
-    ran: dict[str, Ran] = {}
+    ran: dict[str, RunResult] = {}
     damaged = []
     for number, line in enumerate(lines[1:], 2):
         if not line.strip():
@@ -249,12 +251,12 @@ def _parse(file: Path, lines: list[str]) -> Record:
     )
 
 
-def _parse_run(data: dict[str, Any], parent: Path, settings: Mapping[str, Settings]) -> Ran:
+def _parse_run(data: dict[str, Any], parent: Path, settings: Mapping[str, Settings]) -> RunResult:
     name, folder_name, text, kernel = _strings(
         [data["name"], data["folder"], data["text"], data.get("kernel", "")]
     )
     folder = parent / folder_name if folder_name else None
-    code, result = _consistent(ExitCode(data["exit_code"]), result_from(data["result"]))
+    code, result = _consistent(ExitCode(data["exit_code"]), result_from_data(data["result"]))
     if result.whole:  # It names the folder on the machine where it ran.
         whole = shlex.join(("mcast", "report", str(folder))) if folder and folder.is_dir() else ""
         result = replace(result, whole=whole)
@@ -263,7 +265,7 @@ def _parse_run(data: dict[str, Any], parent: Path, settings: Mapping[str, Settin
         raise ValueError(f"duration {real_s}")
     # Without recorded settings, only the folder's name shows the seed.
     own = settings.get(name, (f"folder={folder_name}",) if folder_name else ())
-    return Ran(
+    return RunResult(
         name=name,
         exit_code=code,
         real_s=real_s,

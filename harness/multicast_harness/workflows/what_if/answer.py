@@ -8,9 +8,9 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from itertools import islice
 
-from multicast_harness.analysis.verdicts.model import Status, Verdict, Wrong
+from multicast_harness.analysis.verdicts.model import OffendingDatagram, Status, Verdict
 from multicast_harness.assumptions import Assumption
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner._cached_assumptions import cacheable_assumptions, restore_paths
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.errors import HarnessError
@@ -30,7 +30,7 @@ class Cell:
     figure: str
     expected: str
     got: str
-    first_wrong: Wrong | None
+    first_wrong: OffendingDatagram | None
     cause: str
 
     @property
@@ -56,7 +56,7 @@ def answer(question: Question, setting: Setting) -> Row:
     return next(answers(replace(question, axes=tuple(axes))))
 
 
-def answers(question: Question, *, jobs: int | None = None, by: Campaign | None = None) -> Iterator[Row]:
+def answers(question: Question, *, jobs: int | None = None, by: Batch | None = None) -> Iterator[Row]:
     """Yield a row for each combination, in order.
 
     ``by`` runs the predictions. By default they run locally in at most ``jobs`` processes, or one per core if
@@ -66,7 +66,7 @@ def answers(question: Question, *, jobs: int | None = None, by: Campaign | None 
     def plan(number: int) -> Plan:
         return question.plan(next(islice(question.settings(), number, None)))
 
-    campaign = by or Campaign(jobs=jobs)
+    campaign = by or Batch(jobs=jobs)
     expectations: tuple[Origin, ...] = ()
     restored: dict[tuple[Assumption, ...], tuple[Assumption, ...]] = {(): ()}
     with closing(campaign.answers(_cells_and_assumptions, plan, question.size)) as found:

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness.scenario.keys import holds_names, known_keys
+from multicast_harness.scenario.keys import has_user_defined_keys, known_keys
 from multicast_harness.scenario.source import Mapping, Node, Scalar, Sequence, closest
 
 ANY = "*"
@@ -80,7 +80,7 @@ def _places(node: Node | None, loc: Loc, parts: tuple[str, ...]) -> Iterator[Loc
             yield from _places(child, (*loc, name), rest)
     elif (key := _key(node, part)) is not None:
         yield from _places(children[key], (*loc, key), rest)
-    elif holds_names(loc) and children and part in known_keys((*loc, ANY)):
+    elif has_user_defined_keys(loc) and children and part in known_keys((*loc, ANY)):
         yield from _places(node, loc, (ANY, *parts))
     elif part in known_keys(loc) or loc == (TOPOLOGY,):
         yield from _places(None, (*loc, part), rest)
@@ -123,7 +123,7 @@ def _key(node: Node | None, part: str) -> str | int | None:
 def _unknown(loc: Loc, part: str, children: dict[str | int, Node]) -> str:
     """Return the error message for an unknown location, with the closest match or some alternatives."""
     missing, available = _name((*loc, part)), [str(key) for key in children] or list(known_keys(loc))
-    known = (*available, *known_keys(loc), *(known_keys((*loc, ANY)) if holds_names(loc) else ()))
+    known = (*available, *known_keys(loc), *(known_keys((*loc, ANY)) if has_user_defined_keys(loc) else ()))
     near = closest(part, known)
     for key in known:
         if near == f'; did you mean "{key}"?':

@@ -16,7 +16,7 @@ from pathlib import Path
 from multicast_harness.errors import ExitCode, HarnessError, Problem, ScenarioError
 from multicast_harness.plan.build import build
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import LoadedVariant, revised
+from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.source import Mapping, put
 from multicast_harness.workflows.what_if import paths
 from multicast_harness.workflows.what_if.values import Value, ValuesError, read
@@ -51,7 +51,7 @@ class Axis:
         """The pseudo file name used in the source positions of this option's values."""
         return _place(self.text)
 
-    def lay(self, tree: Mapping, value: Value) -> Mapping:
+    def apply(self, tree: Mapping, value: Value) -> Mapping:
         """Return the tree with a value set at every match of the path. Raises VaryError if none matches."""
         try:
             found = self.path.places(tree)
@@ -92,7 +92,7 @@ class Question:
         except ScenarioError as error:
             raise VaryError(self._messages(error.problems)) from error
 
-    def examine(self) -> None:
+    def validate(self) -> None:
         """Validate each value independently of the other axes. Raises VaryError with all invalid values."""
         messages: list[str] = []
         for axis in self.axes:
@@ -110,11 +110,11 @@ class Question:
         def lay(tree: Mapping, *, early: bool) -> Mapping:
             for axis, value in changes:
                 if axis.path.is_early is early:
-                    tree = axis.lay(tree, value)
+                    tree = axis.apply(tree, value)
             return tree
 
         try:
-            return revised(
+            return revise_variant(
                 self.variant,
                 early=lambda tree: lay(tree, early=True),
                 late=lambda tree: lay(tree, early=False),

@@ -24,7 +24,7 @@ _MAX_CELL_WIDTH = 40
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Answered:
+class ResultTable:
     """A question and its result rows, which are incomplete if the run was interrupted."""
 
     question: Question
@@ -52,7 +52,7 @@ class Answered:
         return bool(self.rows) and all(row.refusal for row in self.rows)
 
 
-def text(answered: Answered, *, colour: bool, all_assumptions: bool = False) -> str:
+def text(answered: ResultTable, *, colour: bool, all_assumptions: bool = False) -> str:
     """Format the table for a terminal: a numbered list of expectations, then one line per combination."""
     columns = answered.expectations
     size = f"{len(answered.rows)} combination{'' if len(answered.rows) == 1 else 's'}"
@@ -77,7 +77,7 @@ def text(answered: Answered, *, colour: bool, all_assumptions: bool = False) -> 
     return "\n".join(lines)
 
 
-def as_csv(tables: Sequence[Answered]) -> str:
+def as_csv(tables: Sequence[ResultTable]) -> str:
     """Return one CSV table (RFC 4180) for all variants, with a column for each distinct expectation."""
     axes = [axis.path.text for axis in tables[0].question.axes]
     columns = list(dict.fromkeys(_heading(where) for table in tables for where in table.expectations))
@@ -95,7 +95,7 @@ def as_csv(tables: Sequence[Answered]) -> str:
     return out.getvalue()
 
 
-def as_data(tables: Sequence[Answered]) -> dict[str, Any]:
+def as_data(tables: Sequence[ResultTable]) -> dict[str, Any]:
     """Return all tables as JSON-compatible data. Keys may be added later but will not change meaning."""
     question = tables[0].question
     return {
@@ -105,7 +105,7 @@ def as_data(tables: Sequence[Answered]) -> dict[str, Any]:
     }
 
 
-def _table_data(table: Answered) -> dict[str, Any]:
+def _table_data(table: ResultTable) -> dict[str, Any]:
     axes = [axis.path.text for axis in table.question.axes]
     return {
         "variant": table.question.variant.name,

@@ -17,7 +17,7 @@ from pathlib import Path
 from multicast_harness.errors import ScenarioError
 from multicast_harness.scenario.source import Node, Scalar, parse
 
-MOST_VALUES = 10_000
+MAX_VALUES = 10_000
 """The maximum number of values per option. More than this is probably a typo."""
 
 _NUMBER = r"[0-9]+(?:\.[0-9]+)?"
@@ -50,8 +50,8 @@ def read(text: str, place: Path) -> tuple[Value, ...]:
     for part in _split(text):
         for item in _expand_range(part) or (part,):
             found.setdefault(item, Value(text=item, node=_node(item, place)))
-    if len(found) > MOST_VALUES:
-        raise ValuesError(f"too many values: got {len(found)}, but the limit is {MOST_VALUES}")
+    if len(found) > MAX_VALUES:
+        raise ValuesError(f"too many values: got {len(found)}, but the limit is {MAX_VALUES}")
     return tuple(found.values())
 
 
@@ -115,8 +115,8 @@ def _expand_range(text: str) -> tuple[str, ...]:
     numbers = [first]
     while (number := numbers[-1] * step if times else numbers[-1] + step) <= last:
         numbers.append(number)
-        if len(numbers) > MOST_VALUES:
-            raise ValuesError(f'range "{text}" has too many values; the limit is {MOST_VALUES}')
+        if len(numbers) > MAX_VALUES:
+            raise ValuesError(f'range "{text}" has too many values; the limit is {MAX_VALUES}')
     return tuple(f"{_plain(number)}{unit}" for number in numbers)
 
 

@@ -6,8 +6,15 @@ import pytest
 from factory import GROUP, before, node, nothing, plan, run, started, stream, switch, traffic, two_switches
 from multicast_harness.analysis.comparison.compare import compare
 from multicast_harness.analysis.comparison.model import Agreement, DifferenceKind
-from multicast_harness.analysis.observations.causes import cause_of
-from multicast_harness.analysis.observations.model import Acted, Ended, Impaired, Mode, Sent, TableLine
+from multicast_harness.analysis.observations.causes import parse_cause
+from multicast_harness.analysis.observations.model import (
+    Ended,
+    HostDisturbance,
+    Mode,
+    Sent,
+    StepExecuted,
+    TableUpdate,
+)
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.host_config import HostConfig
 from multicast_harness.net.protocols.snooping import SnoopingConfig
@@ -31,14 +38,14 @@ AGED = "aged out: no report within the membership interval"
 
 
 def member(at_s, port="p2", *, present=True, device="sw1", cause="", of=""):
-    return TableLine(
+    return TableUpdate(
         at_s=at_s, switch=device, table="member", present=present, port=port, group=str(GROUP),
-        cause=cause_of(cause or ("report from 10.77.0.2" if present else AGED)), filter=of,
+        cause=parse_cause(cause or ("report from 10.77.0.2" if present else AGED)), filter=of,
     )  # fmt: skip
 
 
 def line(at_s, table, *, present=True, port="", address="", device="sw1"):
-    return TableLine(at_s=at_s, switch=device, table=table, present=present, port=port, address=address)
+    return TableUpdate(at_s=at_s, switch=device, table=table, present=present, port=port, address=address)
 
 
 def all_members(device="sw1", ports=("p1", "p2", "p3")):
@@ -116,7 +123,7 @@ def test_what_is_there_at_second_0_in_one_run_only_parts_them():
 
 
 def test_filters_router_ports_queriers_and_modes_are_compared():
-    mode = Mode(at_s=0.0, switch="sw1", snooping=True, unregistered="flood", cause=cause_of("configured"))
+    mode = Mode(at_s=0.0, switch="sw1", snooping=True, unregistered="flood", cause=parse_cause("configured"))
     pairs = [
         ([member(0.0)], [member(0.0, of="include 10.77.0.1")], "(include 10.77.0.1)"),
         ([line(0.0, "router-port", port="p1")], [], "does not have p1 as a router port"),
@@ -131,7 +138,7 @@ def test_filters_router_ports_queriers_and_modes_are_compared():
 
 
 def test_the_mode_of_a_genuine_switch_is_not_compared():
-    mode = Mode(at_s=0.0, switch="sw1", snooping=True, unregistered="flood", cause=cause_of("configured"))
+    mode = Mode(at_s=0.0, switch="sw1", snooping=True, unregistered="flood", cause=parse_cause("configured"))
     from multicast_harness.scenario.profiles import DataPlane  # noqa: PLC0415
 
     genuine = replace(PLAN, switches=(replace(PLAN.switches[0], data_plane=DataPlane.LINUX_BRIDGE),))
@@ -291,7 +298,7 @@ def test_tables_at_a_moment_are_judged_at_their_switch():
 
 
 def test_what_this_machine_can_have_lost_is_a_doubt():
-    dropped = Impaired(at_s=99.0, what="socket", count=3, host="n2")
+    dropped = HostDisturbance(at_s=99.0, what="socket", count=3, host="n2")
     left = [dropped, *all_members(), *traffic(PLAN, lossy)]
     found = two(left, [*all_members(), *traffic(PLAN)])
     assert found.agreement is Agreement.INCONCLUSIVE
@@ -301,14 +308,14 @@ def test_what_this_machine_can_have_lost_is_a_doubt():
 
 
 def test_what_this_machine_lost_elsewhere_is_none():
-    dropped = Impaired(at_s=99.0, what="socket", count=3, host="n3")
+    dropped = HostDisturbance(at_s=99.0, what="socket", count=3, host="n3")
     found = two([dropped, *traffic(PLAN, lossy)], traffic(PLAN))
     assert found.agreement is Agreement.DIFFERENT
 
 
 def test_a_late_machine_widens_the_tolerance():
-    late = Impaired(at_s=150.0, what="late", late_s=40.0)
-    step = Acted(at_s=99.0, text="a step", late_s=5.0)
+    late = HostDisturbance(at_s=150.0, what="late", late_s=40.0)
+    step = StepExecuted(at_s=99.0, text="a step", late_s=5.0)
     early, lately = member(100.0, present=False), member(130.0, present=False)
     assert two([member(0.0), early], [member(0.0), lately]).agreement is Agreement.DIFFERENT
     found = two([member(0.0), early, late, step], [member(0.0), lately])

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.comparison.randomness import Sides, chances_of
+from multicast_harness.analysis.comparison.randomness import LossyLinkSides, find_random_impairments
 from multicast_harness.plan.build import build
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import load
@@ -37,12 +37,12 @@ def planned(folder: Path, links: str, router: str = "") -> Plan:
 
 def by_chance(plan: Plan) -> set[str]:
     """What each port of a switch that is left to chance leads to."""
-    sides = Sides(plan, chances_of(plan))
+    sides = LossyLinkSides(plan, find_random_impairments(plan))
     return {
         f"{switch.name} {port.peer}"
         for switch in plan.switches
         for port in switch.ports
-        if sides.is_chance(switch.name, port.name)
+        if sides.is_random(switch.name, port.name)
     }
 
 

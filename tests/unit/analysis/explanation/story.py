@@ -9,9 +9,9 @@ from ipaddress import IPv4Address
 
 from factory import GROUP, plan, run, traffic
 from multicast_harness.analysis.explanation import HopKind, explain
-from multicast_harness.analysis.observations.causes import cause_of
+from multicast_harness.analysis.observations.causes import parse_cause
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Acted, Igmp, Mode, TableLine
+from multicast_harness.analysis.observations.model import Igmp, Mode, StepExecuted, TableUpdate
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.querier import QuerierConfig
 from multicast_harness.plan.types.by_protocol import ByProtocol
@@ -26,13 +26,18 @@ NOBODY = "no switch, router or host in the network runs an IGMP querier"
 
 def mode(switch="sw1", snooping=True, unregistered="router-ports", at_s=0.0, cause="configured", **more):
     return Mode(
-        at_s=at_s, switch=switch, snooping=snooping, unregistered=unregistered, cause=cause_of(cause), **more
+        at_s=at_s,
+        switch=switch,
+        snooping=snooping,
+        unregistered=unregistered,
+        cause=parse_cause(cause),
+        **more,
     )
 
 
 def member(port, at_s=0.0, switch="sw1", present=True, cause="", group=str(GROUP), **more):
-    cause = cause_of(cause or f"report from 10.77.0.{port[1:]}")
-    return TableLine(
+    cause = parse_cause(cause or f"report from 10.77.0.{port[1:]}")
+    return TableUpdate(
         at_s=at_s,
         switch=switch,
         table="member",
@@ -53,20 +58,20 @@ def aged(port, at_s, switch="sw1", **more):
 
 
 def router_port(port, at_s=0.0, switch="sw1", present=True, cause="query from 10.77.0.5", **more):
-    return TableLine(
+    return TableUpdate(
         at_s=at_s,
         switch=switch,
         table="router-port",
         present=present,
         port=port,
-        cause=cause_of(cause),
+        cause=parse_cause(cause),
         **more,
     )
 
 
 def querier(address, at_s=0.0, switch="sw1", present=True, cause="", **more):
-    cause = cause_of(cause or f"query from {address}")
-    return TableLine(
+    cause = parse_cause(cause or f"query from {address}")
+    return TableUpdate(
         at_s=at_s, switch=switch, table="querier", present=present, address=address, cause=cause, **more
     )
 
@@ -84,7 +89,7 @@ def step(at_s, kind, text, line=14, **fields):
 
 
 def acted(*actions):
-    return [Acted(at_s=one.at_s, text=one.text, devices=one.devices) for one in actions]
+    return [StepExecuted(at_s=one.at_s, text=one.text, devices=one.devices) for one in actions]
 
 
 def explained(the_plan, records, sender="n1", receiver="n2", at_s=300.0, fate=None, number=1):

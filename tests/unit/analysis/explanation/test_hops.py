@@ -8,7 +8,7 @@ from factory import GROUP, plan, run, stream, traffic, two_switches
 from multicast_harness.analysis.explanation import HopKind, explain
 from multicast_harness.analysis.explanation.path import exits
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Impaired, Membership, Sent
+from multicast_harness.analysis.observations.model import HostDisturbance, Membership, Sent
 from multicast_harness.net.protocols.snooping_config import Lookup
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
 from multicast_harness.plan.types.model import ActionKind, Cast, FirewallCommand, ImpairedEnd, PlanLink
@@ -480,7 +480,7 @@ def test_a_datagram_that_nothing_stops_and_that_did_not_come():
 
 
 def test_a_machine_that_lost_frames_is_named():
-    lost = Impaired(at_s=10.0, what="backlog", count=3)
+    lost = HostDisturbance(at_s=10.0, what="backlog", count=3)
     found = explained(SPEED_ONE, [*ALL_MEMBERS, lost])
     assert found.summary.endswith("This host had dropped or delayed frames earlier in the run.")
 

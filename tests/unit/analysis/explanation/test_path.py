@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.explanation.network_state import Scene
+from multicast_harness.analysis.explanation.network_state import NetworkState
 from multicast_harness.analysis.explanation.path import exits, path_between
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.plan.build import build
@@ -56,13 +56,13 @@ def test_of_two_cables_between_the_same_switches_the_first(tmp_path: Path) -> No
 @pytest.mark.parametrize(("root", "through"), [("sw1", ["sw2"]), ("sw3", ["sw3"])])
 def test_a_way_over_cables_that_are_up_goes_before(tmp_path: Path, root: str, through: list[str]) -> None:
     """The spanning tree blocks the link that is farthest from its root."""
-    scene = Scene(History((), planned(tmp_path, SQUARE, root)))
+    scene = NetworkState(History((), planned(tmp_path, SQUARE, root)))
     way = path_between(scene, "n1", "n2", 0.0)
     assert [cable.far.device for cable in way] == ["sw1", *through, "sw4", "n2"]
     assert path_between(scene, "n1", "n3", 0.0) == ()
 
 
 def test_the_switches_that_are_joined(tmp_path: Path) -> None:
-    scene = Scene(History((), planned(tmp_path, SQUARE)))
+    scene = NetworkState(History((), planned(tmp_path, SQUARE)))
     assert scene.domain("sw3") == {"sw1", "sw2", "sw3", "sw4"}
     assert scene.domain("sw5") == {"sw5"}

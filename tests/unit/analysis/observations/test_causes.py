@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from multicast_harness.analysis.observations.causes import after_colon, cause_of, in_brackets, sentence
+from multicast_harness.analysis.observations.causes import after_colon, format_cause, in_brackets, parse_cause
 from multicast_harness.analysis.observations.model import Mode
 from multicast_harness.analysis.observations.record import Recorder, read
 from multicast_harness.net.protocols.causes import NO_CAUSE, UNEXPLAINED, Cause, CauseKind
@@ -115,21 +115,21 @@ def test_causes_are_written_in_the_wording_of_format_1(tmp_path, text, cause):
 
 
 def test_a_stored_cause_is_displayed_in_the_current_wording():
-    cause = cause_of("more groups than the table holds: snooping is off")
+    cause = parse_cause("more groups than the table holds: snooping is off")
     displayed = "the group table overflowed, which disabled snooping"
 
-    assert sentence(cause) == displayed
+    assert format_cause(cause) == displayed
     assert (after_colon(cause), in_brackets(cause)) == (f": {displayed}", f" ({displayed})")
 
 
 @pytest.mark.parametrize(("text", "cause"), FORMAT_1.items())
 def test_sentences_of_format_1_are_known(text, cause):
-    assert cause_of(text) == cause
+    assert parse_cause(text) == cause
 
 
 @pytest.mark.parametrize("cause", FORMAT_1.values(), ids=lambda cause: cause.kind.name)
 def test_a_cause_comes_back_from_its_sentence(cause):
-    assert cause_of(sentence(cause)) == cause
+    assert parse_cause(format_cause(cause)) == cause
 
 
 def test_every_kind_is_tried():
@@ -145,5 +145,5 @@ def test_a_genuine_switch_gives_no_reason():
 
 @pytest.mark.parametrize("text", ["report from nobody", "port p2 melted", "aged out", "left"])
 def test_words_that_nobody_knows_are_kept(text):
-    assert cause_of(text) == Cause(kind=CauseKind.UNKNOWN, text=text)
-    assert sentence(cause_of(text)) == text
+    assert parse_cause(text) == Cause(kind=CauseKind.UNKNOWN, text=text)
+    assert format_cause(parse_cause(text)) == text

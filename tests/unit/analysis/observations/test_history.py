@@ -4,17 +4,17 @@ from dataclasses import replace
 
 import pytest
 from factory import GROUP, plan, run, stream, traffic
-from multicast_harness.analysis.observations.causes import cause_of
+from multicast_harness.analysis.observations.causes import parse_cause
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import (
-    Acted,
     Arrived,
     Ended,
-    Impaired,
+    HostDisturbance,
     Membership,
     Mode,
     Sent,
-    TableLine,
+    StepExecuted,
+    TableUpdate,
 )
 from multicast_harness.plan.types.model import Action, ActionKind
 
@@ -26,14 +26,14 @@ def history(*records, of=PLAN):
 
 
 def member(at_s, port, present, cause="", group=str(GROUP)):
-    return TableLine(
+    return TableUpdate(
         at_s=at_s,
         switch="sw1",
         table="member",
         present=present,
         port=port,
         group=group,
-        cause=cause_of(cause),
+        cause=parse_cause(cause),
     )
 
 
@@ -98,20 +98,20 @@ def test_the_guard_is_a_millisecond_of_this_machine():
 
 
 def test_datagrams_at_a_step_are_contested():
-    assert history(Acted(at_s=20.0, text="x"), of=plan(speed=1.0)).contested(1) == ((20, 21),)
-    assert history(Acted(at_s=20.0, text="x", late_s=2.0)).contested(1) == ((20, 23),)
-    assert history(Acted(at_s=20.5, text="x")).contested(1) == ()
+    assert history(StepExecuted(at_s=20.0, text="x"), of=plan(speed=1.0)).contested(1) == ((20, 21),)
+    assert history(StepExecuted(at_s=20.0, text="x", late_s=2.0)).contested(1) == ((20, 23),)
+    assert history(StepExecuted(at_s=20.5, text="x")).contested(1) == ()
 
 
 def test_tables_at_a_moment():
     switches = history(
         member(0.0, "p3", True),
         member(0.0, "p2", True),
-        TableLine(at_s=5.0, switch="sw1", table="router-port", present=True, port="p4"),
-        TableLine(at_s=5.0, switch="sw1", table="querier", present=True, address="10.77.0.9"),
+        TableUpdate(at_s=5.0, switch="sw1", table="router-port", present=True, port="p4"),
+        TableUpdate(at_s=5.0, switch="sw1", table="querier", present=True, address="10.77.0.9"),
         member(9.0, "p3", False),
-        TableLine(at_s=9.0, switch="sw1", table="querier", present=False, address="10.77.0.9"),
-        Mode(at_s=12.0, switch="sw1", snooping=False, unregistered="flood", cause=cause_of("configured")),
+        TableUpdate(at_s=9.0, switch="sw1", table="querier", present=False, address="10.77.0.9"),
+        Mode(at_s=12.0, switch="sw1", snooping=False, unregistered="flood", cause=parse_cause("configured")),
     ).switches
     assert switches.tables_at("sw1", 4.9).groups == {str(GROUP): ("p2", "p3")}
     assert switches.tables_at("sw1", 5.0).router_ports == ("p4",)
@@ -127,13 +127,15 @@ def test_members_of_some_sources_and_the_tables_of_each_protocol():
     switches = history(
         replace(member(1.0, "p3", True), filter="include 10.77.0.1"),
         replace(member(2.0, "p2", True, group="ff15::1"), protocol="mld"),
-        TableLine(at_s=3.0, switch="sw1", table="router-port", present=True, port="p4", protocol="mld"),
-        TableLine(at_s=3.0, switch="sw1", table="router-port", present=True, port="p5"),
-        TableLine(at_s=4.0, switch="sw1", table="querier", present=True, address="fe80::9", protocol="mld"),
+        TableUpdate(at_s=3.0, switch="sw1", table="router-port", present=True, port="p4", protocol="mld"),
+        TableUpdate(at_s=3.0, switch="sw1", table="router-port", present=True, port="p5"),
+        TableUpdate(at_s=4.0, switch="sw1", table="querier", present=True, address="fe80::9", protocol="mld"),
         replace(member(6.0, "p3", True), filter="exclude 10.77.0.2"),
         replace(member(8.0, "p3", True)),
-        TableLine(at_s=9.0, switch="sw1", table="router-port", present=False, port="p4", protocol="mld"),
-        Mode(at_s=9.0, switch="sw1", snooping=True, unregistered="drop", cause=cause_of("x"), protocol="mld"),
+        TableUpdate(at_s=9.0, switch="sw1", table="router-port", present=False, port="p4", protocol="mld"),
+        Mode(
+            at_s=9.0, switch="sw1", snooping=True, unregistered="drop", cause=parse_cause("x"), protocol="mld"
+        ),
     ).switches
     assert switches.tables_at("sw1", 5.0).filters == {(str(GROUP), "p3"): "include 10.77.0.1"}
     assert switches.tables_at("sw1", 5.0).groups == {str(GROUP): ("p3",), "ff15::1": ("p2",)}
@@ -162,14 +164,14 @@ def test_a_killed_run_is_known_until_a_little_before_its_last_record():
 def test_a_lab_in_virtual_time_tells_things_half_a_minute_later(backend):
     real_time = plan(speed=1.0)
     started = replace(run(real_time, [])[0], backend=backend)
-    drop = Impaired(at_s=50.0, what="backlog", count=3)
+    drop = HostDisturbance(at_s=50.0, what="backlog", count=3)
     history = History([started, drop, Ended(at_s=50.0, status="interrupted")], real_time)
     assert history.known_until_s == pytest.approx(19.999)
     assert (history.impaired_until(19.0), history.impaired_until(20.0)) == ((), (drop,))
 
 
 def test_losses_are_told_a_little_later():
-    drop = Impaired(at_s=31.0, what="backlog", count=3)
+    drop = HostDisturbance(at_s=31.0, what="backlog", count=3)
     assert History([drop], plan(speed=10.0)).impaired_until(30.0) == (drop,)
     assert History([drop], plan(speed=1.0)).impaired_until(30.0) == ()
 

@@ -9,17 +9,17 @@ from pathlib import Path
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.analysis.observations.causes import cause_of
+from multicast_harness.analysis.observations.causes import parse_cause
 from multicast_harness.analysis.observations.model import (
-    Acted,
     Arrived,
     Ended,
+    HostDisturbance,
     Igmp,
-    Impaired,
     Record,
     Sent,
     Started,
-    TableLine,
+    StepExecuted,
+    TableUpdate,
 )
 from multicast_harness.analysis.observations.record import FILE_NAME, KINDS, Recorder, read
 from multicast_harness.errors import HostError, ScenarioError
@@ -38,7 +38,7 @@ _fields = {
     int | None: st.none() | st.integers(),
     float | None: st.none() | _times,
     tuple[str, ...]: st.lists(_texts, max_size=4).map(tuple),
-    Cause: _texts.map(cause_of),
+    Cause: _texts.map(parse_cause),
     dict[str, int]: st.dictionaries(st.text(string.ascii_letters, max_size=5), st.integers(), max_size=3),
 }
 
@@ -212,5 +212,7 @@ def test_an_empty_file_has_no_records(tmp_path):
 
 
 def test_every_kind_has_a_short_name():
-    assert {Started, Sent, Arrived, Igmp, TableLine, Acted, Impaired, Ended} <= set(KINDS.values())
+    assert {Started, Sent, Arrived, Igmp, TableUpdate, StepExecuted, HostDisturbance, Ended} <= set(
+        KINDS.values()
+    )
     assert len(set(KINDS.values())) == len(KINDS)

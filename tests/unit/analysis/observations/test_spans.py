@@ -8,7 +8,7 @@ from factory import stream
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from multicast_harness.analysis.observations.schedule import due, first_due, near
-from multicast_harness.analysis.observations.spans import Spans, intersect, normal, size, subtract
+from multicast_harness.analysis.observations.spans import Spans, intersect, normalise, size, subtract
 
 ranges = st.lists(st.tuples(st.integers(0, 30), st.integers(0, 30)), max_size=6)
 
@@ -20,7 +20,7 @@ def numbers(spans: Spans) -> set[int]:
 @settings(deadline=None)
 @given(ranges, ranges)
 def test_arithmetic_is_that_of_sets(left, right):
-    a, b = normal(left), normal(right)
+    a, b = normalise(left), normalise(right)
     assert numbers(a) == {number for start, end in left for number in range(start, end)}
     assert numbers(intersect(a, b)) == numbers(a) & numbers(b)
     assert numbers(subtract(a, b)) == numbers(a) - numbers(b)

@@ -2,7 +2,7 @@
 
 import pytest
 from factory import before, everything, nothing, plan, run, subject, traffic, where
-from multicast_harness.analysis.observations.model import Impaired
+from multicast_harness.analysis.observations.model import HostDisturbance
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.analysis.verdicts.judge import Status, judge
 from multicast_harness.plan.types.model import ExpectDelivery
@@ -44,7 +44,7 @@ def test_unexpected_deliveries():
 
 def test_only_a_failure_has_a_conclusion():
     assert not verdict_of(everything).conclusion
-    doubtful = verdict_of(before(20), Impaired(at_s=11.0, what="backlog", count=12))
+    doubtful = verdict_of(before(20), HostDisturbance(at_s=11.0, what="backlog", count=12))
     assert (doubtful.status, doubtful.conclusion) == (Status.INCONCLUSIVE, "")
 
 

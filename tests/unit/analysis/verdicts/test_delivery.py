@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 from factory import before, everything, nothing, plan, run, since, stream, subject, traffic, where
-from multicast_harness.analysis.observations.model import Acted, Membership, Sent
-from multicast_harness.analysis.verdicts.judge import Reception, Status, Wrong, judge, overall
+from multicast_harness.analysis.observations.model import Membership, Sent, StepExecuted
+from multicast_harness.analysis.verdicts.judge import OffendingDatagram, Reception, Status, judge, overall
 from multicast_harness.plan.types.model import (
     Action,
     ActionKind,
@@ -60,7 +60,7 @@ def test_one_datagram_too_few():
     verdict = one(PLAN, run(PLAN, traffic(PLAN, fate)), all_of())
     assert verdict.status is Status.FAILED
     assert verdict.got == "1 of 12 pairs lost datagrams; the worst pair, n2 -> n4, lost 1 of 60 (1.67%)"
-    assert verdict.first_wrong == Wrong(sender="n2", receiver="n4", at_s=33.0, what="lost")
+    assert verdict.first_wrong == OffendingDatagram(sender="n2", receiver="n4", at_s=33.0, what="lost")
     assert verdict.matrix.wrong == (("n2", "n4"),)
     assert verdict.matrix.rows[1][3] is Reception.SOME
 
@@ -81,7 +81,7 @@ def test_one_datagram_too_many():
     verdict = one(PLAN, run(PLAN, traffic(PLAN, before(26))), none_of(from_s=25.0))
     assert verdict.status is Status.FAILED
     assert verdict.got == "12 of 12 pairs received datagrams, most recently at 25.0 s"
-    assert verdict.first_wrong == Wrong(sender="n1", receiver="n2", at_s=25.0, what="delivered")
+    assert verdict.first_wrong == OffendingDatagram(sender="n1", receiver="n2", at_s=25.0, what="delivered")
 
 
 def test_the_window_is_open_at_its_end():
@@ -199,7 +199,7 @@ def test_a_flood_to_others_is_seen_at_their_interface():
     records = run(OUTSIDER, traffic(OUTSIDER, flooded=lambda s, w, n: w == "n3" and n == 12))
     verdict = one(OUTSIDER, records, none_of(of=OUTSIDER, audience=Audience.NON_MEMBERS))
     assert verdict.status is Status.FAILED
-    assert verdict.first_wrong == Wrong(sender="n1", receiver="n3", at_s=12.0, what="delivered")
+    assert verdict.first_wrong == OffendingDatagram(sender="n1", receiver="n3", at_s=12.0, what="delivered")
     assert (
         one(OUTSIDER, records, none_of(of=OUTSIDER, audience=Audience.ROUTER_PORTS)).status is Status.PASSED
     )
@@ -225,7 +225,7 @@ def test_unicast_is_heard_by_its_receivers():
 
 LEAVE = Action(at_s=20.5, kind=ActionKind.LEAVE, text="n4 leaves", line=9, target="n4", stream=1)
 LEAVING = plan(streams=(stream(4, watchers=("n4",)),), actions=(LEAVE,), speed=1.0)
-LEFT = [Acted(at_s=20.5, text="n4 leaves"), Membership(at_s=20.5, node="n4", stream=1, joined=False)]
+LEFT = [StepExecuted(at_s=20.5, text="n4 leaves"), Membership(at_s=20.5, node="n4", stream=1, joined=False)]
 
 
 def test_members_are_those_of_the_moment():

@@ -20,8 +20,8 @@ from factory import (
 )
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.analysis.observations.causes import cause_of
-from multicast_harness.analysis.observations.model import Arrived, Impaired, Mode, TableLine
+from multicast_harness.analysis.observations.causes import parse_cause
+from multicast_harness.analysis.observations.model import Arrived, HostDisturbance, Mode, TableUpdate
 from multicast_harness.analysis.verdicts import phrases as words
 from multicast_harness.analysis.verdicts.judge import Status, judge
 from multicast_harness.net.protocols.causes import NO_CAUSE
@@ -86,9 +86,9 @@ def test_a_killed_run_has_no_end_in_its_records():
 
 # --- this machine -----------------------------------------------------------------------------------------
 
-BACKLOG = Impaired(at_s=10.0, what="backlog", count=12)
-LATE = Impaired(at_s=10.0, what="late", late_s=2.5)
-MEMBER = TableLine(at_s=5.0, switch="sw1", table="member", present=True, port="p1", group=str(GROUP))
+BACKLOG = HostDisturbance(at_s=10.0, what="backlog", count=12)
+LATE = HostDisturbance(at_s=10.0, what="late", late_s=2.5)
+MEMBER = TableUpdate(at_s=5.0, switch="sw1", table="member", present=True, port="p1", group=str(GROUP))
 
 
 def rows(sender, receiver, n):
@@ -144,10 +144,10 @@ def test_losses_of_tables_and_load():
 @pytest.mark.parametrize(
     ("drop", "status"),
     [
-        (Impaired(at_s=10.0, what="socket", count=3, host="n3"), Status.INCONCLUSIVE),
-        (Impaired(at_s=10.0, what="socket", count=3, host="n4"), Status.FAILED),
-        (Impaired(at_s=10.0, what="socket", count=3, host="sw1"), Status.INCONCLUSIVE),
-        (Impaired(at_s=10.0, what="capture", count=3), Status.FAILED),
+        (HostDisturbance(at_s=10.0, what="socket", count=3, host="n3"), Status.INCONCLUSIVE),
+        (HostDisturbance(at_s=10.0, what="socket", count=3, host="n4"), Status.FAILED),
+        (HostDisturbance(at_s=10.0, what="socket", count=3, host="sw1"), Status.INCONCLUSIVE),
+        (HostDisturbance(at_s=10.0, what="capture", count=3), Status.FAILED),
     ],
 )
 def test_a_full_socket_explains_what_its_host_missed(drop, status):
@@ -209,7 +209,7 @@ def test_a_late_machine_and_tables():
 # --- evidence ---------------------------------------------------------------------------------------------
 
 LISTENING = Mode(
-    at_s=0.0, switch="sw1", snooping=True, unregistered="router-ports", cause=cause_of("configured")
+    at_s=0.0, switch="sw1", snooping=True, unregistered="router-ports", cause=parse_cause("configured")
 )
 
 
@@ -219,7 +219,7 @@ def test_a_verdict_carries_the_explanation_of_its_first_wrong_datagram():
         at_s=26.0,
         port="p3",
         present=False,
-        cause=cause_of("aged out: no report for the membership interval"),
+        cause=parse_cause("aged out: no report for the membership interval"),
     )
     others = [replace(MEMBER, at_s=0.0, port=port) for port in ("p1", "p2", "p4")]
     records = run(PLAN, [LISTENING, *others, gone], traffic(PLAN, lambda s, r, n: r != "n3" or n < 26))
@@ -232,7 +232,7 @@ def test_a_verdict_carries_the_explanation_of_its_first_wrong_datagram():
 
 
 def test_what_came_and_should_not_have_is_explained_too():
-    off = Mode(at_s=22.0, switch="sw1", snooping=False, unregistered="flood", cause=cause_of("configured"))
+    off = Mode(at_s=22.0, switch="sw1", snooping=False, unregistered="flood", cause=parse_cause("configured"))
     verdict = one(run(PLAN, [off], traffic(PLAN)), NONE)
     assert verdict.explanation.delivered
     assert verdict.explanation.stopped_at is None
@@ -248,17 +248,17 @@ def test_words_of_changes():
         switch="sw1",
         snooping=True,
         unregistered="drop",
-        cause=cause_of("querier 10.77.0.9 is known"),
+        cause=parse_cause("querier 10.77.0.9 is known"),
     )
     assert words.change(mode) == (
         "22.0 s sw1: snooping is on, unregistered groups are dropped (querier 10.77.0.9 is known)"
     )
     assert words.change(replace(mode, snooping=False, cause=NO_CAUSE)) == "22.0 s sw1: snooping is off"
-    gone = TableLine(at_s=23.0, switch="sw1", table="querier", present=False, address="10.77.0.9")
+    gone = TableUpdate(at_s=23.0, switch="sw1", table="querier", present=False, address="10.77.0.9")
     assert words.change(gone) == "23.0 s sw1: querier 10.77.0.9 is no longer present"
-    port = replace(gone, at_s=24.0, table="router-port", port="p2", cause=cause_of("aged out"))
+    port = replace(gone, at_s=24.0, table="router-port", port="p2", cause=parse_cause("aged out"))
     assert words.change(port) == "24.0 s sw1: p2 is no longer a router port (aged out)"
-    report = cause_of("report from 10.77.0.3")
+    report = parse_cause("report from 10.77.0.3")
     chosen = replace(MEMBER, at_s=28.0, port="p3", filter="exclude 10.77.0.1", cause=report)
     assert words.change(chosen) == (
         f"28.0 s sw1: p3 became a member port for {GROUP} (exclude 10.77.0.1) (report from 10.77.0.3)"
@@ -301,7 +301,7 @@ def test_a_stop_is_found_where_it_was_put(at, width):
 
 def test_addresses_of_tables_are_compared_by_value():
     querier = replace(TABLES, groups=None, querier=ByProtocol({Dialect.IGMP: IPv4Address("10.77.0.9")}))
-    seen = TableLine(at_s=5.0, switch="sw1", table="querier", present=True, address="10.77.0.9")
+    seen = TableUpdate(at_s=5.0, switch="sw1", table="querier", present=True, address="10.77.0.9")
     assert one(run(PLAN, [seen]), querier).status is Status.PASSED
 
 

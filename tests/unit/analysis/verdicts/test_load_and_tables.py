@@ -5,8 +5,8 @@ from ipaddress import IPv4Address, IPv6Address
 
 import pytest
 from factory import GROUP, everything, nothing, plan, run, stream, subject, traffic, where
-from multicast_harness.analysis.observations.causes import cause_of
-from multicast_harness.analysis.observations.model import Mode, TableLine
+from multicast_harness.analysis.observations.causes import parse_cause
+from multicast_harness.analysis.observations.model import Mode, TableUpdate
 from multicast_harness.analysis.verdicts.judge import Status, judge
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types.by_protocol import NEITHER, ByProtocol
@@ -103,7 +103,7 @@ def test_no_load_without_traffic_is_no_pass():
 
 
 def line(at_s, table, present=True, port="", group="", address=""):
-    return TableLine(
+    return TableUpdate(
         at_s=at_s,
         switch="sw1",
         table=table,
@@ -111,7 +111,7 @@ def line(at_s, table, present=True, port="", group="", address=""):
         port=port,
         group=group,
         address=address,
-        cause=cause_of("aged out" if not present else ""),
+        cause=parse_cause("aged out" if not present else ""),
     )
 
 
@@ -173,7 +173,7 @@ def test_the_last_change_is_the_cause():
 
 
 def test_a_switch_that_never_snooped_is_the_cause_in_that_protocol_alone():
-    cause = cause_of("snooping is off")
+    cause = parse_cause("snooping is off")
     off = Mode(at_s=0.0, switch="sw1", snooping=False, unregistered="flood", cause=cause, protocol="mld")
     missed = replace(tables(27.0), querier=ByProtocol({Dialect.MLD: IPv6Address("fe80::9")}))
     assert one(run(PLAN, LINES, [off]), missed).cause == "0.0 s sw1: MLD snooping is off"

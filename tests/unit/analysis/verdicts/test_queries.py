@@ -5,8 +5,8 @@ from ipaddress import IPv4Address
 
 import pytest
 from factory import GROUP, plan, run, traffic, where
-from multicast_harness.analysis.observations.causes import cause_of
-from multicast_harness.analysis.observations.model import Impaired, Queried, TableLine
+from multicast_harness.analysis.observations.causes import parse_cause
+from multicast_harness.analysis.observations.model import HostDisturbance, Queried, TableUpdate
 from multicast_harness.analysis.verdicts.judge import Status, judge
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types.by_protocol import ByProtocol
@@ -94,15 +94,20 @@ def test_where_nobody_listened_there_is_no_verdict():
 
 
 def test_what_this_machine_lost_may_have_been_a_query():
-    lost = [Impaired(at_s=5.0, what="socket", count=1, host="n1")]
+    lost = [HostDisturbance(at_s=5.0, what="socket", count=1, host="n1")]
     assert one(queries(4), lost).status is Status.INCONCLUSIVE
     assert one(queries(0, 3), lost).status is Status.INCONCLUSIVE
     assert one(queries(0, 2), lost).status is Status.FAILED
 
 
 def test_whom_a_router_takes_for_the_querier():
-    line = TableLine(
-        at_s=10.0, switch="r1", table="querier", present=True, address=R1, cause=cause_of(f"query from {R1}")
+    line = TableUpdate(
+        at_s=10.0,
+        switch="r1",
+        table="querier",
+        present=True,
+        address=R1,
+        cause=parse_cause(f"query from {R1}"),
     )
     the_plan = plan(router=True)
     expectation = ExpectTables(

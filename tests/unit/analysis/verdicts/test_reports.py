@@ -13,13 +13,13 @@ from multicast_harness.analysis.comparison.reports import report_differences
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import (
     Ended,
-    Impaired,
+    HostDisturbance,
     Membership,
     Started,
-    ToolAnswered,
-    ToolAsked,
     ToolEnded,
-    ToolFigures,
+    ToolReplies,
+    ToolRequests,
+    ToolStatistics,
 )
 from multicast_harness.analysis.verdicts.judge import judge
 from multicast_harness.analysis.verdicts.model import Reception, Status
@@ -58,11 +58,11 @@ def expect(**figures):
 
 def pair(host, peer, *, last=COUNT, first=1, unicast=COUNT, duplicates=0, said=True):
     """The records of one host about one peer: answers first to last came, of the group and by unicast."""
-    yield ToolAsked(at_s=COUNT - 1.0, tool=TOOL, host=host, peer=peer, first=1, count=COUNT)
+    yield ToolRequests(at_s=COUNT - 1.0, tool=TOOL, host=host, peer=peer, first=1, count=COUNT)
     for cast, begin, end in (("unicast", 1, unicast), ("multicast", first, last)):
         received = max(0, end - begin + 1)
         if received:
-            yield ToolAnswered(
+            yield ToolReplies(
                 at_s=begin - 1.0,
                 last_s=end - 1.0,
                 tool=TOOL,
@@ -75,7 +75,7 @@ def pair(host, peer, *, last=COUNT, first=1, unicast=COUNT, duplicates=0, said=T
                 distance=0,
             )
         if said:
-            yield ToolFigures(
+            yield ToolStatistics(
                 at_s=20.0,
                 tool=TOOL,
                 host=host,
@@ -173,7 +173,7 @@ def test_where_unicast_was_lost_too_the_request_is_explained():
     assert found.explanation.group == "10.77.0.3"
 
 
-@pytest.mark.parametrize("disturbed", [(), (Impaired(at_s=5.0, what="late", late_s=2.5),)])
+@pytest.mark.parametrize("disturbed", [(), (HostDisturbance(at_s=5.0, what="late", late_s=2.5),)])
 def test_a_peer_that_never_answered_lost_everything(disturbed):
     def silent():
         for record in records():
@@ -212,7 +212,7 @@ def test_without_figures_what_was_asked_and_heard_counts():
 )
 def test_a_late_machine_puts_a_report_in_doubt_by_what_was_asked_meanwhile(figures, fate, status):
     *before, end = records(**fate)
-    late = Impaired(at_s=5.0, what="late", late_s=2.5)
+    late = HostDisturbance(at_s=5.0, what="late", late_s=2.5)
     wanted = expect(**figures)
     (found,) = judge(with_tool(expectation=wanted), [*before, late, end])
     assert found.status is status
@@ -222,7 +222,7 @@ def test_losses_of_this_machine_put_a_loss_in_doubt():
     def lossy():
         *all_but_last, end = records(last=10)
         yield from all_but_last
-        yield Impaired(at_s=5.0, what="socket", count=3, host="n1")
+        yield HostDisturbance(at_s=5.0, what="socket", count=3, host="n1")
         yield end
 
     (found,) = judge(with_tool(expectation=expect(loss=(0.0, 0.0))), lossy())
@@ -235,7 +235,7 @@ def test_losses_of_this_machine_put_a_loss_in_doubt():
 def test_a_run_that_was_cut_short_gives_no_verdict():
     def cut():
         for record in records():
-            if isinstance(record, ToolFigures | ToolEnded):
+            if isinstance(record, ToolStatistics | ToolEnded):
                 continue
             yield replace(record, status="interrupted", at_s=12.0) if isinstance(record, Ended) else record
 
@@ -248,7 +248,7 @@ def test_a_listener_is_judged_by_what_it_heard_of_anybody():
 
     def heard(status):
         for number, peer in enumerate(("n1", "n2"), 1):
-            yield ToolAnswered(
+            yield ToolReplies(
                 at_s=1.0,
                 last_s=2.0 * number,
                 tool=TOOL,

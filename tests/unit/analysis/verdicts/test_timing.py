@@ -2,7 +2,7 @@
 
 import pytest
 from factory import before, everything, nothing, plan, run, since, subject, traffic, where
-from multicast_harness.analysis.observations.model import Acted, Sent
+from multicast_harness.analysis.observations.model import Sent, StepExecuted
 from multicast_harness.analysis.verdicts.judge import Status, judge
 from multicast_harness.plan.types.model import ExpectHeal, ExpectStop
 
@@ -49,7 +49,7 @@ def test_a_stop_lies_between_the_last_heard_and_the_first_missed(earliest_s, lat
 
 
 def test_what_nobody_can_order_widens_the_bracket():
-    step = Acted(at_s=25.0, text="stop querier sw1")
+    step = StepExecuted(at_s=25.0, text="stop querier sw1")
     records = run(PLAN, [step], traffic(PLAN, before(25)))
     assert one(records, stop(25.5, 30.0)).status is Status.PASSED
     assert one(records, stop(26.1, 30.0)).status is Status.FAILED

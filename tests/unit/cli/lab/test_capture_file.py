@@ -17,8 +17,8 @@ OLD = HEADER + b"old frame"
 def capture(tmp_path, monkeypatch, mcast):
     """Run the command against a lab whose capture writes ``output`` and exits with ``code``."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(client, "choose", lambda name: "lab")
-    monkeypatch.setattr(client, "look", lambda lab, place: ("n1", "eth0", {}))
+    monkeypatch.setattr(client, "select_lab", lambda name: "lab")
+    monkeypatch.setattr(client, "resolve_capture_point", lambda lab, place: ("n1", "eth0", {}))
 
     def run(name, output, code):
         monkeypatch.setattr(local_exec, "run", lambda *_: (os.write(1, output), code)[1])

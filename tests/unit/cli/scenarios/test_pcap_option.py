@@ -4,7 +4,7 @@ from pathlib import Path
 
 import click
 import pytest
-from multicast_harness.cli.shared.selection import captures_of
+from multicast_harness.cli.shared.selection import resolve_captures
 from multicast_harness.plan.build import build
 from multicast_harness.scenario.loader import load
 
@@ -30,7 +30,7 @@ expect: [{deliver: totem, result: all}]
     ],
 )
 def test_a_port_is_captured_in_each_of_its_vlans_once(tmp_path: Path, wanted, captured) -> None:
-    assert captures_of(plan(tmp_path), wanted) == captured
+    assert resolve_captures(plan(tmp_path), wanted) == captured
 
 
 @pytest.mark.parametrize(
@@ -42,7 +42,7 @@ def test_a_port_is_captured_in_each_of_its_vlans_once(tmp_path: Path, wanted, ca
 )
 def test_a_port_that_is_not_there(tmp_path: Path, wanted, told: str) -> None:
     with pytest.raises(click.BadParameter, match=told.replace(".", r"\.").replace("?", r"\?")):
-        captures_of(plan(tmp_path), (wanted,))
+        resolve_captures(plan(tmp_path), (wanted,))
 
 
 def plan(folder: Path):

@@ -42,7 +42,7 @@ def test_seed_and_speed_are_the_command_lines(mcast: Mcast, scenario: Scenario) 
 def test_many_that_take_long_share_the_cores_and_are_told_in_their_order(
     mcast: Mcast, scenario: Scenario, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(processes, "PATIENCE_S", -1.0)
+    monkeypatch.setattr(processes, "PARALLEL_AFTER_S", -1.0)
     monkeypatch.setattr(os, "sched_getaffinity", lambda _: {0, 1})
     files = [str(scenario(name, "good", "lost")) for name in "abc"]
     result = mcast("predict", *files)

@@ -132,7 +132,7 @@ def test_an_absurd_product_needs_all(mcast: Mcast, file: str) -> None:
 
 
 def test_all_lifts_the_limit(mcast: Mcast, file: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(what_if, "MOST_SETTINGS", 3)
+    monkeypatch.setattr(what_if, "MAX_COMBINATIONS", 3)
     arguments = ("what-if", f"{file}::as-shipped", "--vary", "seed=1..4")
 
     assert mcast(*arguments).code is ExitCode.BAD_INPUT

@@ -5,7 +5,7 @@ import io
 import pytest
 from multicast_harness.cli.shared import progress
 from multicast_harness.cli.shared.progress import ProgressLine
-from multicast_harness.engine.runner.events import Entered, Progress
+from multicast_harness.engine.runner.events import PhaseEntered, Progress
 
 
 class Terminal(io.StringIO):
@@ -26,7 +26,7 @@ def test_the_first_second_is_silent(clock: list[float]) -> None:
     stream = Terminal()
     line = ProgressLine(stream, 1)
     clock[0] += 0.9
-    line.listen(Entered(key="a", phase="build", real_s=0.0))
+    line.listen(PhaseEntered(key="a", phase="build", real_s=0.0))
 
     assert stream.getvalue() == ""
 
@@ -34,7 +34,7 @@ def test_the_first_second_is_silent(clock: list[float]) -> None:
 def test_a_terminal_has_one_line_that_is_rewritten(clock: list[float]) -> None:
     stream = Terminal()
     line = ProgressLine(stream, 2)
-    line.listen(Entered(key="a", phase="build", real_s=0.0))
+    line.listen(PhaseEntered(key="a", phase="build", real_s=0.0))
     for at_s in (10.0, 20.0):
         clock[0] += 1.5
         line.listen(Progress(key="a", at_s=at_s, of_s=30.0))
@@ -68,6 +68,6 @@ def test_what_has_no_events_tells_how_many_are_done(clock: list[float]) -> None:
     stream = Terminal()
     line = ProgressLine(stream, 300)
     clock[0] += 1.5
-    line.reach(20, "querier=on count=4")
+    line.set_progress(20, "querier=on count=4")
 
     assert stream.getvalue() == "\r\033[K2 s: 20 of 300 done, querier=on count=4: predict"

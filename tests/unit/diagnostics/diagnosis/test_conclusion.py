@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness.diagnostics.diagnosis import conclusion
 from multicast_harness.diagnostics.diagnosis.facts import NothingHeard, PeerSilent
-from multicast_harness.diagnostics.diagnosis.tally import MOST_RUNS, Tally
+from multicast_harness.diagnostics.diagnosis.tally import MAX_RUNS, SequenceTracker
 
 ALL, NONE = range(1, 601), range(0)
 
@@ -74,10 +74,10 @@ def test_too_little_to_say_why():
 
 
 def test_tally_of_a_run_with_a_hole():
-    tally = Tally()
+    tally = SequenceTracker()
     for sequence in (2, 3, 4, 8, 9):
-        tally.answered(sequence, size=69)
-    tally.answered(9, duplicate=True)
+        tally.record_reply(sequence, size=69)
+    tally.record_reply(9, duplicate=True)
     assert (tally.first, tally.last, tally.received, tally.duplicates) == (2, 9, 5, 1)
     assert tally.gaps == ((5, 7),)
     assert tally.size == 69
@@ -85,10 +85,10 @@ def test_tally_of_a_run_with_a_hole():
 
 @given(st.permutations(range(1, 31)), st.sets(st.integers(1, 30)))
 def test_tally_does_not_depend_on_the_order(order, lost):
-    tally = Tally()
+    tally = SequenceTracker()
     for sequence in order:
         if sequence not in lost:
-            tally.answered(sequence)
+            tally.record_reply(sequence)
     came = sorted(set(range(1, 31)) - lost)
     assert tally.received == len(came)
     assert (tally.first, tally.last) == ((came[0], came[-1]) if came else (None, None))
@@ -97,9 +97,9 @@ def test_tally_does_not_depend_on_the_order(order, lost):
 
 
 def test_tally_stays_small():
-    tally = Tally()
-    for sequence in range(1, 10 * MOST_RUNS, 2):
-        tally.answered(sequence)
+    tally = SequenceTracker()
+    for sequence in range(1, 10 * MAX_RUNS, 2):
+        tally.record_reply(sequence)
     assert tally.scattered
-    assert len(tally.gaps) < MOST_RUNS
-    assert tally.last == 10 * MOST_RUNS - 1
+    assert len(tally.gaps) < MAX_RUNS
+    assert tally.last == 10 * MAX_RUNS - 1

@@ -8,7 +8,7 @@ from figures import answers, mesh, pair
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness.diagnostics.diagnosis import diagnose, verdict
-from multicast_harness.diagnostics.diagnosis.causes import BY_KEY, KINDS
+from multicast_harness.diagnostics.diagnosis.causes import CAUSES_BY_KEY, KNOWN_CAUSES
 from multicast_harness.diagnostics.diagnosis.facts import (
     ClusterLink,
     ClusterSeen,
@@ -26,7 +26,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     TableOverflow,
     TotemSettings,
 )
-from multicast_harness.diagnostics.diagnosis.probe_findings import is_alias
+from multicast_harness.diagnostics.diagnosis.probe_findings import is_link_local_alias
 from multicast_harness.diagnostics.diagnosis.rules import RULES
 from multicast_harness.net.protocols.probes.program import Cast
 
@@ -180,7 +180,7 @@ def test_group_of_the_ssm_range():
     ],
 )
 def test_groups_with_a_mac_address_of_the_link(group, alias):
-    assert is_alias(group) is alias
+    assert is_link_local_alias(group) is alias
 
 
 def test_group_of_the_link_proves_nothing():
@@ -368,14 +368,14 @@ def test_ipv6_probes_ask_for_mld():
 
 
 def test_every_rule_names_a_cause_and_every_cause_has_one_for_it():
-    assert {rule.cause for rule in RULES} == set(BY_KEY)
-    assert {rule.cause for rule in RULES if rule.weight > 0} == {kind.key for kind in KINDS}
+    assert {rule.cause for rule in RULES} == set(CAUSES_BY_KEY)
+    assert {rule.cause for rule in RULES if rule.weight > 0} == {kind.key for kind in KNOWN_CAUSES}
     assert all(rule.reason for rule in RULES)
 
 
 def test_every_catalogue_entry_is_a_shipped_file():
     scenarios = Path(__file__).parents[4] / "scenarios"
-    named = [kind.catalogue for kind in KINDS if kind.catalogue]
+    named = [kind.catalogue for kind in KNOWN_CAUSES if kind.catalogue]
     assert named
     assert [one for one in named if not (scenarios / f"{one}.scenario.yaml").exists()] == []
 

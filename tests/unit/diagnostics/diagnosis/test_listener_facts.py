@@ -4,7 +4,7 @@ from ipaddress import ip_address
 
 from multicast_harness.diagnostics.diagnosis import diagnose
 from multicast_harness.diagnostics.diagnosis.facts import Family, GroupFlooded, NoQuerier, QuerierSeen
-from multicast_harness.diagnostics.diagnosis.listener_facts import facts_of
+from multicast_harness.diagnostics.diagnosis.listener_facts import facts_from_summary
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.listening.listener import Listener
 from multicast_harness.net.wire import ethernet, ipv4
@@ -32,8 +32,8 @@ def data(group, source="10.0.0.5"):
 def facts(*story, listened_s=130.0, protocols=(Dialect.IGMP,)):
     machine = Listener(own=[], protocols=protocols)
     for at_s, frame in story:
-        machine.hear(frame, at_s)
-    return facts_of(machine.summary(listened_s), "eth0")
+        machine.receive(frame, at_s)
+    return facts_from_summary(machine.summary(listened_s), "eth0")
 
 
 def causes(found):

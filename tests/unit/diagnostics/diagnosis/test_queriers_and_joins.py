@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 from figures import pair
 from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis.causes import KINDS, Cause
+from multicast_harness.diagnostics.diagnosis.causes import KNOWN_CAUSES, Cause
 from multicast_harness.diagnostics.diagnosis.facts import (
     Fact,
     Family,
@@ -208,4 +208,4 @@ def test_a_program_on_a_port_of_a_bridge() -> None:
 
 
 def test_every_fault_has_a_scenario_unless_no_network_shows_it() -> None:
-    assert [kind.key for kind in KINDS if kind.fault and not kind.catalogue] == ["host-too-busy"]
+    assert [kind.key for kind in KNOWN_CAUSES if kind.fault and not kind.catalogue] == ["host-too-busy"]

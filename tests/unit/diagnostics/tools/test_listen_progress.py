@@ -16,9 +16,9 @@ def test_how_long_and_what_was_heard_so_far():
         "listened for 30 s, 100 s left: 0 queries, 0 reported groups, 0 streams"
     )
     router, host = ip_address("10.0.0.254"), ip_address("10.0.0.1")
-    machine.hear(Dialect.IGMP.frame(Query(), source_mac=bytes(6), source=router), 1)
+    machine.receive(Dialect.IGMP.frame(Query(), source_mac=bytes(6), source=router), 1)
     report = Report(version=2, group=ip_address("239.1.1.1"))
-    machine.hear(Dialect.IGMP.frame(report, source_mac=bytes(6), source=host), 2)
+    machine.receive(Dialect.IGMP.frame(report, source_mac=bytes(6), source=host), 2)
     assert formatting.progress(machine, 131, -1) == (
         "listened for 131 s, 0 s left: 1 query, 1 reported group, 0 streams"
     )

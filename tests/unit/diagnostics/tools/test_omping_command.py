@@ -12,8 +12,8 @@ import pytest
 from multicast_harness.cli import execute
 from multicast_harness.diagnostics.tools import __main__ as tools
 from multicast_harness.diagnostics.tools import omping
-from multicast_harness.diagnostics.tools.omping_arguments import UsageError, arguments, configuration
-from multicast_harness.diagnostics.tools.omping_result import Result
+from multicast_harness.diagnostics.tools.omping_arguments import UsageError, build_config, parse_arguments
+from multicast_harness.diagnostics.tools.omping_result import OmpingResult
 from multicast_harness.errors import ExitCode
 from multicast_harness.net.protocols.probes.omping_config import (
     OmpingConfig,
@@ -21,8 +21,14 @@ from multicast_harness.net.protocols.probes.omping_config import (
     Peer,
     TransportMethod,
 )
-from multicast_harness.net.protocols.probes.program import Answered, Asked, Cast, Figures, Say
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.protocols.probes.program import (
+    AnswerReceived,
+    Cast,
+    OutputLine,
+    PeerStatistics,
+    RequestSent,
+)
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.sockets.local_addresses import OwnAddress, own_addresses
 
 OWN = (
@@ -47,7 +53,7 @@ ALL = ("10.0.0.1", "10.0.0.2", "10.0.0.3")
 
 
 def _made(*words):
-    return configuration(arguments(words), OWN, 77)
+    return build_config(parse_arguments(words), OWN, 77)
 
 
 def _peers(*addresses):
@@ -66,13 +72,13 @@ def _mistakes(*words):
 def test_defaults_are_those_of_omping():
     config, via = _made(*ALL)
     assert config == OmpingConfig(local=IPv4Address("10.0.0.2"), peers=_peers(ALL[0], ALL[2]), pid=77)
-    assert via == Via(index=3, address=IPv4Address("10.0.0.2"))
-    assert (config.answers_to, config.longest_wait_s, config.answer_period_s) == (
+    assert via == InterfaceSelector(index=3, address=IPv4Address("10.0.0.2"))
+    assert (config.answer_destination, config.max_wait_s, config.answer_period_s) == (
         IPv4Address("232.43.211.234"),
         3.0,
         1.0,
     )
-    assert config.remembered == 1024
+    assert config.duplicate_window == 1024
 
 
 def test_every_option_is_read():
@@ -102,7 +108,7 @@ def test_every_option_is_read():
 
 @pytest.mark.parametrize("words", [("-w", "-1"), ("-w-1",)])
 def test_the_wait_may_be_for_ever(words):
-    assert _made(*words, *ALL)[0].longest_wait_s == math.inf
+    assert _made(*words, *ALL)[0].max_wait_s == math.inf
 
 
 def test_options_may_stand_behind_addresses():
@@ -129,14 +135,14 @@ def test_ipv6_is_asked_for_by_addresses_option_or_group():
         config, via = _made(*words)
         assert config.local == IPv6Address("fd00::2")
         assert via.index == 3
-    assert config.answers_to == IPv6Address("ff15::1")
+    assert config.answer_destination == IPv6Address("ff15::1")
 
 
 def test_one_address_alone_is_a_test_of_oneself():
     config, _ = _made("10.0.0.2")
-    assert config.is_alone
+    assert config.is_self_test
     assert config.peers == _peers("10.0.0.2")
-    assert config.longest_wait_s == 0
+    assert config.max_wait_s == 0
 
 
 def test_an_address_that_is_given_twice_is_one():
@@ -288,8 +294,8 @@ def test_the_kernel_lists_this_hosts_addresses():
 
 def test_the_result_as_data():
     config, _ = _made(*ALL)
-    result = Result(config)
-    result.take(Say(text=""), 100.0)
+    result = OmpingResult(config)
+    result.record_event(OutputLine(text=""), 100.0)
     peer, absent = (peer.address for peer in config.peers)
     for of, cast, sent, received, first in (
         (peer, Cast.UNICAST, 4, 4, 1),
@@ -298,12 +304,12 @@ def test_the_result_as_data():
         (absent, Cast.MULTICAST, 0, 0, None),
     ):
         times = dict.fromkeys(("least_s", "mean_s", "most_s"), 0.0005) | {"deviation_s": 0.0}
-        figures = Figures(
+        figures = PeerStatistics(
             peer=of, cast=cast, sent=sent, received=received, first=first, **(times if received else {})
         )
-        result.take(figures, 104.5)
+        result.record_event(figures, 104.5)
     found = json.loads(json.dumps(result.as_json(0)))
-    assert result.is_whole
+    assert result.is_complete
     assert {key: found[key] for key in ("tool", "status", "local", "group", "port", "mode", "ran_s")} == {
         "tool": "omping",
         "status": 0,
@@ -331,15 +337,17 @@ def test_the_result_as_data():
 def _told(*, sent, multicast):
     """A result of one peer whose unicast came whole, and of these numbers by multicast."""
     config, _ = _made("10.0.0.1", "10.0.0.2")
-    result = Result(config)
+    result = OmpingResult(config)
     peer = config.peers[0].address
     for cast, numbers in ((Cast.UNICAST, range(1, sent + 1)), (Cast.MULTICAST, multicast)):
         for sequence in numbers:
-            result.take(Answered(peer=peer, cast=cast, sequence=sequence, size=69), float(sequence))
+            result.record_event(
+                AnswerReceived(peer=peer, cast=cast, sequence=sequence, size=69), float(sequence)
+            )
     for cast, numbers in ((Cast.UNICAST, range(1, sent + 1)), (Cast.MULTICAST, multicast)):
         first = min(numbers, default=None)
-        figures = Figures(peer=peer, cast=cast, sent=sent, received=len(numbers), first=first)
-        result.take(figures, float(sent))
+        figures = PeerStatistics(peer=peer, cast=cast, sent=sent, received=len(numbers), first=first)
+        result.record_event(figures, float(sent))
     return result
 
 
@@ -358,19 +366,19 @@ def test_the_conclusion_of_a_run_without_loss_accuses_nobody():
 def test_an_answer_that_is_on_its_way_at_the_end_is_not_lost():
     result = _told(sent=10, multicast=range(1, 11))
     peer = IPv4Address("10.0.0.1")
-    result.take(Asked(peer=peer, sequence=11), 10.9)
+    result.record_event(RequestSent(peer=peer, sequence=11), 10.9)
     for cast in (Cast.UNICAST, Cast.MULTICAST):
-        result.take(Figures(peer=peer, cast=cast, sent=11, received=10, first=1), 11.0)
+        result.record_event(PeerStatistics(peer=peer, cast=cast, sent=11, received=10, first=1), 11.0)
     assert result.conclusion()[0].startswith("10.0.0.1: unicast 0% lost, multicast 0% lost in 10 s")
 
 
 def test_a_peer_that_answered_nothing_is_named():
     config, _ = _made("10.0.0.1", "10.0.0.2")
-    result = Result(config)
+    result = OmpingResult(config)
     for cast in (Cast.UNICAST, Cast.MULTICAST):
-        result.take(Figures(peer=IPv4Address("10.0.0.1"), cast=cast, sent=0, received=0), 9.0)
+        result.record_event(PeerStatistics(peer=IPv4Address("10.0.0.1"), cast=cast, sent=0, received=0), 9.0)
     assert result.conclusion()[0].startswith("10.0.0.1 did not respond. ")
 
 
 def test_without_figures_nothing_is_concluded():
-    assert Result(_made(*ALL)[0]).conclusion() == ()
+    assert OmpingResult(_made(*ALL)[0]).conclusion() == ()

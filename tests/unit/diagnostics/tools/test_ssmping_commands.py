@@ -17,15 +17,22 @@ from multicast_harness.diagnostics.tools.ssmping_arguments import (
     SSMPING,
     SSMPINGD,
     CommandError,
-    arguments,
-    group,
-    host_and_group,
-    unicast,
+    parse_arguments,
+    resolve_group,
+    resolve_host,
+    resolve_host_and_group,
 )
 from multicast_harness.net.protocols.probes.mcfirst import McFirst
-from multicast_harness.net.protocols.probes.program import Answered, Cast, Ended, Figures, Join, Say
+from multicast_harness.net.protocols.probes.program import (
+    AnswerReceived,
+    Cast,
+    Join,
+    OutputLine,
+    PeerStatistics,
+    ProgramExited,
+)
 from multicast_harness.net.protocols.probes.ssmping import SsmpingClient
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 
 HOST, GROUP = "127.0.0.1", "224.0.2.1"
 FORMS = (SSMPINGD, SSMPING, ASMPING, MCFIRST)
@@ -44,17 +51,17 @@ FORMS = (SSMPINGD, SSMPING, ASMPING, MCFIRST)
     ids=["together", "apart", "in between"],
 )
 def test_options_are_taken_as_getopt_takes_them(words):
-    asked = arguments(ASMPING, words)
-    assert (asked.names, asked.version, asked.via) == ((GROUP, HOST), 4, Via(index=1))
+    asked = parse_arguments(ASMPING, words)
+    assert (asked.names, asked.version, asked.via) == ((GROUP, HOST), 4, InterfaceSelector(index=1))
     assert (asked.count, asked.size, asked.wants_version, asked.json) == (3, 100, True, False)
 
 
 def test_both_versions_of_ip_are_no_mistake_to_the_original():
-    assert arguments(ASMPING, ["-46", GROUP, HOST]).version == 6
+    assert parse_arguments(ASMPING, ["-46", GROUP, HOST]).version == 6
 
 
 def test_mcfirst_has_a_port_last():
-    asked = arguments(MCFIRST, ["-r", "-t", "5", GROUP, "5405", "--json"])
+    asked = parse_arguments(MCFIRST, ["-r", "-t", "5", GROUP, "5405", "--json"])
     assert (asked.names, asked.port, asked.time_s, asked.rates_only, asked.json) == (
         (GROUP,),
         5405,
@@ -62,12 +69,12 @@ def test_mcfirst_has_a_port_last():
         True,
         True,
     )
-    assert arguments(MCFIRST, [HOST, GROUP, "1"]).names == (HOST, GROUP)
+    assert parse_arguments(MCFIRST, [HOST, GROUP, "1"]).names == (HOST, GROUP)
 
 
 def mistakes(form, *words):
     with pytest.raises(CommandError) as caught:
-        arguments(form, words)
+        parse_arguments(form, words)
     assert caught.value.usage.splitlines()[2:4] == ["Usage:", f"{form.tool} {form.usages[0]}"]
     return str(caught.value).splitlines()
 
@@ -103,7 +110,7 @@ def test_an_unknown_interface_is_told_with_those_that_there_are():
 @pytest.mark.parametrize("form", FORMS, ids=[form.tool for form in FORMS])
 def test_help_has_examples_and_exit_codes(form, capsys):
     with pytest.raises(SystemExit) as ended:
-        arguments(form, ["--help"])
+        parse_arguments(form, ["--help"])
     assert ended.value.code == 0
     said = capsys.readouterr().out
     assert said.startswith(f"usage: {form.tool} ")
@@ -116,24 +123,27 @@ def test_help_has_examples_and_exit_codes(form, capsys):
 
 @pytest.mark.parametrize("names", [(GROUP, HOST), (HOST, GROUP)])
 def test_host_and_group_come_in_either_order(names):
-    host, joined = host_and_group(names, None)
+    host, joined = resolve_host_and_group(names, None)
     assert (host.address, joined) == (ip_address(HOST), ip_address(GROUP))
 
 
 def test_the_zone_of_a_link_local_address_is_its_interface():
-    assert unicast("fe80::1%lo", None).index == 1
+    assert resolve_host("fe80::1%lo", None).index == 1
 
 
 @pytest.mark.parametrize(
     ("look_up", "told"),
     [
-        (lambda: host_and_group((GROUP, GROUP), None), "Both addresses cannot be multicast addresses"),
-        (lambda: host_and_group((HOST, HOST), None), "Both addresses cannot be unicast addresses"),
-        (lambda: host_and_group((GROUP, "::1"), None), "getaddrinfo failed: "),
-        (lambda: unicast(GROUP, None), "Argument must be a unicast address"),
-        (lambda: unicast(HOST, 6), "getaddrinfo failed: "),
-        (lambda: unicast("a" * 300, None), "getaddrinfo failed: invalid host name"),
-        (lambda: group(HOST, None), "Argument must be a multicast address"),
+        (
+            lambda: resolve_host_and_group((GROUP, GROUP), None),
+            "Both addresses cannot be multicast addresses",
+        ),
+        (lambda: resolve_host_and_group((HOST, HOST), None), "Both addresses cannot be unicast addresses"),
+        (lambda: resolve_host_and_group((GROUP, "::1"), None), "getaddrinfo failed: "),
+        (lambda: resolve_host(GROUP, None), "Argument must be a unicast address"),
+        (lambda: resolve_host(HOST, 6), "getaddrinfo failed: "),
+        (lambda: resolve_host("a" * 300, None), "getaddrinfo failed: invalid host name"),
+        (lambda: resolve_group(HOST, None), "Argument must be a multicast address"),
     ],
 )
 def test_addresses_that_do_not_fit_are_told(look_up, told):
@@ -160,22 +170,22 @@ def played(monkeypatch, *effects, error=None, opened=True):
             raise error
         for at_s, effect in enumerate(effects):
             listener(effect, float(at_s))
-        return next(effect.status for effect in effects if isinstance(effect, Ended))
+        return next(effect.status for effect in effects if isinstance(effect, ProgramExited))
 
     is_open = opened
     monkeypatch.setattr(ssmping_output, "run", run)
     return ran
 
 
-UNICAST = Figures(
+UNICAST = PeerStatistics(
     peer=ip_address(HOST), cast=Cast.UNICAST, sent=4, received=4, first=1,
     least_s=0.001, mean_s=0.002, most_s=0.003, deviation_s=0.0005,
 )  # fmt: skip
-MULTICAST = Figures(peer=ip_address(HOST), cast=Cast.MULTICAST, sent=4, received=0)
+MULTICAST = PeerStatistics(peer=ip_address(HOST), cast=Cast.MULTICAST, sent=4, received=0)
 
 
 def test_json_is_one_object_and_the_lines_go_to_standard_error(monkeypatch, capsys):
-    ran = played(monkeypatch, Say(text="pinging"), UNICAST, MULTICAST, Ended(status=1))
+    ran = played(monkeypatch, OutputLine(text="pinging"), UNICAST, MULTICAST, ProgramExited(status=1))
     assert asmping.main(["--json", "-c", "4", GROUP, HOST]) == 1
     said = capsys.readouterr()
     assert said.err == "pinging\n"
@@ -195,11 +205,17 @@ def test_json_is_one_object_and_the_lines_go_to_standard_error(monkeypatch, caps
     assert (found["multicast"]["loss"], found["multicast"]["avg_ms"]) == (1.0, None)
     ((program, via),) = ran
     assert isinstance(program, SsmpingClient)
-    assert (program.sockets.local, via) == (ip_address(HOST), Via())
+    assert (program.sockets.local, via) == (ip_address(HOST), InterfaceSelector())
 
 
 def test_without_json_the_lines_are_all(monkeypatch, capsys):
-    played(monkeypatch, Say(text="one"), Say(text="two", error=True), UNICAST, Ended(status=0))
+    played(
+        monkeypatch,
+        OutputLine(text="one"),
+        OutputLine(text="two", error=True),
+        UNICAST,
+        ProgramExited(status=0),
+    )
     assert ssmping.main([HOST]) == 0
     assert capsys.readouterr() == ("one\n", "two\n")
 
@@ -224,8 +240,8 @@ def test_what_the_kernel_refuses_is_told_as_the_originals_do(monkeypatch, capsys
 
 def test_mcfirst_tells_of_whom_it_heard(monkeypatch, capsys):
     sender = ip_address("10.0.0.1")
-    heard = [Answered(peer=sender, cast=Cast.MULTICAST, sequence=number, size=100) for number in (1, 2)]
-    ran = played(monkeypatch, Join(group=ip_address(GROUP)), *heard, Ended(status=0))
+    heard = [AnswerReceived(peer=sender, cast=Cast.MULTICAST, sequence=number, size=100) for number in (1, 2)]
+    ran = played(monkeypatch, Join(group=ip_address(GROUP)), *heard, ProgramExited(status=0))
     assert mcfirst.main(["--json", "-c", "2", GROUP, "5405"]) == 0
     found = json.loads(capsys.readouterr().out)
     assert (found["received"], found["bytes"]) == (2, 200)

@@ -9,30 +9,30 @@ import pytest
 LIMIT_S = 30.0
 PROGRAM = """
 import sys
-from multicast_harness.net.protocols.probes.program import Ended, Say, SocketsWanted
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.protocols.probes.program import ProgramExited, OutputLine, SocketSpec
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.diagnostics.tools.runner import run, write
 
 class Stubborn:
-    sockets = SocketsWanted(version=4, local=None)
+    sockets = SocketSpec(version=4, local=None)
     def __init__(self, patience):
         self.left = patience
     def start(self, now, port):
-        return [Say(text="started")]
+        return [OutputLine(text="started")]
     def next_deadline(self):
         return None
     def interrupt(self, now):
         self.left -= 1
-        said = [Say(text=f"interrupted, {self.left} left")]
-        return said if self.left else [*said, Ended(status=5)]
+        said = [OutputLine(text=f"interrupted, {self.left} left")]
+        return said if self.left else [*said, ProgramExited(status=5)]
     def report(self, now):
-        return [Say(text="report")]
+        return [OutputLine(text="report")]
 
 def take(effect, at_s):
-    if isinstance(effect, Say):
+    if isinstance(effect, OutputLine):
         write(effect.text)
 
-sys.exit(run(Stubborn(int(sys.argv[1])), Via(), take))
+sys.exit(run(Stubborn(int(sys.argv[1])), InterfaceSelector(), take))
 """
 
 

@@ -6,7 +6,7 @@ import pytest
 from multicast_harness.caches import folder as folder_of
 from multicast_harness.engine.batch import cache, questions
 from multicast_harness.engine.batch.cache import Cache
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import predict
 from multicast_harness.workflows.what_if.answer import answers
 
@@ -16,7 +16,7 @@ PREDICTED = 12
 
 @pytest.fixture(autouse=True)
 def _all_is_kept(monkeypatch):
-    monkeypatch.setattr(cache, "PATIENCE_S", -1.0)
+    monkeypatch.setattr(cache, "CACHE_AFTER_S", -1.0)
 
 
 @pytest.fixture
@@ -31,7 +31,7 @@ def answered(ask, monkeypatch):
     def run(folder):
         asked = []
         monkeypatch.setattr(questions, "predict", lambda plan: asked.append(plan) or predict(plan))
-        return list(answers(ask(*AXES), by=Campaign(jobs=1, cache=Cache(folder)))), len(asked)
+        return list(answers(ask(*AXES), by=Batch(jobs=1, cache=Cache(folder)))), len(asked)
 
     return run
 
@@ -79,13 +79,13 @@ def test_a_folder_that_cannot_be_written_is_told_once(ask, tmp_path, right):
     (tmp_path / "file").touch()
     unwritable = Cache(tmp_path / "file" / "kept")
 
-    assert list(answers(ask(*AXES), by=Campaign(jobs=1, cache=unwritable))) == right
+    assert list(answers(ask(*AXES), by=Batch(jobs=1, cache=unwritable))) == right
     assert unwritable.trouble == f"{tmp_path}/file/kept: Not a directory"
 
 
 def test_the_oldest_answers_make_room_also_while_others_use_them(ask, folder, right, monkeypatch):
-    monkeypatch.setattr(cache, "MOST_BYTES", 6 * 4096)
-    commands = [answers(ask(*AXES), by=Campaign(jobs=1, cache=Cache(folder))) for _ in range(3)]
+    monkeypatch.setattr(cache, "MAX_BYTES", 6 * 4096)
+    commands = [answers(ask(*AXES), by=Batch(jobs=1, cache=Cache(folder))) for _ in range(3)]
 
     assert list(zip(*commands, strict=True)) == list(zip(right, right, right, strict=True))
     assert 3 <= len(list(folder.iterdir())) <= 6

@@ -15,7 +15,7 @@ from multicast_harness import cli
 from multicast_harness.engine.batch import cache
 from multicast_harness.engine.batch import dask_cluster as module
 from multicast_harness.engine.batch.cache import Cache
-from multicast_harness.engine.batch.coordinator import Campaign
+from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.batch.dask_cluster import Cluster
 from multicast_harness.errors import HostError
 from multicast_harness.plan.build import build
@@ -48,7 +48,7 @@ def test_a_cluster_answers_as_one_core_does(ask, address):
     question = ask("seed=1..10", "switches.*.querier=on,off", "traffic.totem.start=0s,400s")
 
     with Cluster(address) as cluster:
-        assert list(answers(question, by=Campaign(cluster=cluster))) == list(answers(question, jobs=1))
+        assert list(answers(question, by=Batch(cluster=cluster))) == list(answers(question, jobs=1))
 
 
 @pytest.mark.parametrize(
@@ -75,19 +75,19 @@ def test_commands_print_the_same(command, file, address, monkeypatch, capsys):
 
 
 def test_what_the_cache_has_is_not_sent(ask, address, tmp_path, monkeypatch):
-    monkeypatch.setattr(cache, "PATIENCE_S", -1.0)
+    monkeypatch.setattr(cache, "CACHE_AFTER_S", -1.0)
     question = ask("seed=1..40")
-    here = list(answers(question, by=Campaign(jobs=1, cache=Cache(tmp_path / "kept"))))
+    here = list(answers(question, by=Batch(jobs=1, cache=Cache(tmp_path / "kept"))))
     monkeypatch.setattr(Cluster, "_ask", None)
 
     with Cluster(address) as cluster:
-        assert list(answers(question, by=Campaign(cluster=cluster, cache=Cache(tmp_path / "kept")))) == here
+        assert list(answers(question, by=Batch(cluster=cluster, cache=Cache(tmp_path / "kept")))) == here
 
 
 def test_a_lost_worker_loses_nothing(ask, tmp_path):
     question = ask("seed=1..60")
     with dask_cluster(tmp_path) as begun, Cluster(begun.address) as cluster:
-        rows = answers(question, by=Campaign(cluster=cluster))
+        rows = answers(question, by=Batch(cluster=cluster))
         found = [next(rows)]
         begun.workers[0].kill()
         found += rows
@@ -99,7 +99,7 @@ def test_a_lost_worker_loses_nothing(ask, tmp_path):
 
 def test_a_lost_scheduler_is_told_at_once(ask, tmp_path):
     with dask_cluster(tmp_path, workers=1) as begun, Cluster(begun.address) as cluster:
-        campaign = Campaign(cluster=cluster)
+        campaign = Batch(cluster=cluster)
         rows = answers(ask("seed=1..60"), by=campaign)
         next(rows)
         begun.scheduler.kill()
@@ -116,7 +116,7 @@ def test_a_prediction_that_ends_its_workers_is_given_up(ask, tmp_path, monkeypat
     monkeypatch.setenv("DASK_DISTRIBUTED__SCHEDULER__ALLOWED_FAILURES", "1")
     question = ask("seed=1")
     with dask_cluster(tmp_path, workers=2) as begun, Cluster(begun.address) as cluster:
-        found = Campaign(cluster=cluster).answers(ends_its_worker, lambda _: build(question.variant), 1)
+        found = Batch(cluster=cluster).answers(ends_its_worker, lambda _: build(question.variant), 1)
         with pytest.raises(HostError, match=r"^2 workers of .* died while running a prediction; fix: "):
             next(found)
 
@@ -124,7 +124,7 @@ def test_a_prediction_that_ends_its_workers_is_given_up(ask, tmp_path, monkeypat
 def test_workers_with_another_harness_are_refused(ask, address, monkeypatch):
     monkeypatch.setattr(module, "identity", lambda: "0.3.0")
     with Cluster(address) as cluster:
-        rows = answers(ask("seed=1..60"), by=Campaign(cluster=cluster))
+        rows = answers(ask("seed=1..60"), by=Batch(cluster=cluster))
         there = (
             r"^version mismatch: the worker at tcp://127.0.0.1:\d+ "
             r"has multicast-harness 0\.2\.0 on Python .*, "
@@ -137,7 +137,7 @@ def test_workers_with_another_harness_are_refused(ask, address, monkeypatch):
 def test_a_scheduler_without_workers_is_told(ask, tmp_path, monkeypatch):
     monkeypatch.setattr(module, "_WORKERS_WITHIN_S", 0.0)
     with dask_cluster(tmp_path, workers=0) as begun, Cluster(begun.address) as cluster:
-        rows = answers(ask("seed=1..3"), by=Campaign(cluster=cluster))
+        rows = answers(ask("seed=1..3"), by=Batch(cluster=cluster))
         with pytest.raises(
             HostError, match=f"has no workers; fix: start workers with: dask worker {begun.address} "
         ):

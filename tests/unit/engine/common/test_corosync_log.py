@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness.engine.common.corosync_log import CorosyncLines, RingLogged, configuration
-from multicast_harness.ingest.outputs.probes.probe_lines import AnswerRead
+from multicast_harness.ingest.outputs.probes.probe_lines import ParsedReply
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.cluster_config.model import Times, Transport
@@ -49,7 +49,7 @@ def test_its_log_says_which_ring_it_is_in():
     lines = CorosyncLines(RING)
     ring, answer = [event for line in LOG.splitlines() for event in lines.feed(line)]
     assert ring == RingLogged(ring="1.1d", members=("a", "b", "c"))
-    assert isinstance(answer, AnswerRead)
+    assert isinstance(answer, ParsedReply)
     assert (answer.peer, answer.sequence, answer.size) == ("10.77.0.2", 7, 200)
 
 

@@ -8,7 +8,7 @@ from random import Random
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.engine.common.link_queue import CableQueue, concerns, traits_of
+from multicast_harness.engine.common.link_queue import LinkQueue, applies_to_frame, traits_of
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
 
 ETHERNET = "{to}020000000001{type}"
@@ -30,8 +30,8 @@ ARP = bytes.fromhex(ETHERNET.format(to=TO_ALL, type="0806")) + bytes(28)
 FRAME = ipv4()
 
 
-def way(*impairments: Impairment, speed: float = 1.0, seed: int = 7) -> CableQueue:
-    found = CableQueue(Random(seed), speed)
+def way(*impairments: Impairment, speed: float = 1.0, seed: int = 7) -> LinkQueue:
+    found = LinkQueue(Random(seed), speed)
     found.impair(impairments)
     return found
 
@@ -61,8 +61,8 @@ def test_kinds_and_size_are_read_from_a_frame(frame: bytes, kinds: set[str], siz
 
 def test_a_size_is_that_of_the_packet_and_its_bound_is_excluded() -> None:
     at_128 = Impairment(delay_s=1, larger_than=128)
-    assert not concerns(at_128, ipv4(size=128, padding=20))
-    assert concerns(at_128, ipv4(size=129))
+    assert not applies_to_frame(at_128, ipv4(size=128, padding=20))
+    assert applies_to_frame(at_128, ipv4(size=129))
 
 
 # --- when -------------------------------------------------------------------------------------------------

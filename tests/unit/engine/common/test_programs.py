@@ -8,7 +8,7 @@ import pytest
 from multicast_harness.engine.common.host_programs import ProgramRole, address_of
 from multicast_harness.engine.common.omping import broadcast_of
 from multicast_harness.engine.common.probe_programs import programs_of
-from multicast_harness.net.protocols.probes.program import Asked, Join, Transmit
+from multicast_harness.net.protocols.probes.program import Join, RequestSent, Transmit
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness.plan.workloads.omping import PlanOmping
@@ -92,7 +92,7 @@ def test_a_server_comes_first_and_runs_as_long_as_anybody_asks_it(plan):
     assert [h.host for h in programs_of(plan, elsewhere, 1)] == ["n3", "n2"]
     (_, client) = found
     effects = begun(client)
-    assert [effect.peer for effect in of(Asked, effects)] == [plan.host("n1").address]
+    assert [effect.peer for effect in of(RequestSent, effects)] == [plan.host("n1").address]
     assert of(Join, effects) == [Join(group=IPv4Address("239.192.77.234"))]
 
 

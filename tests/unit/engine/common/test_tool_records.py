@@ -5,24 +5,24 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from multicast_harness.analysis.observations.model import (
     Membership,
-    ToolAnswered,
-    ToolAsked,
     ToolEnded,
-    ToolFigures,
-    ToolSaid,
+    ToolOutputLine,
+    ToolReplies,
+    ToolRequests,
+    ToolStatistics,
 )
 from multicast_harness.engine.common.probe_records import ToolRecords, names_by_address
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
-    Asked,
-    AskedAll,
+    AnswerReceived,
     Cast,
-    Ended,
-    Figures,
     Join,
     Leave,
-    Say,
+    OutputLine,
+    PeerStatistics,
+    ProgramExited,
+    RequestSent,
+    RequestSentToAll,
 )
 from multicast_harness.plan.types.model import PeerKind, PlanHost
 
@@ -73,7 +73,7 @@ def n1(records):
 
 
 def answer(sequence, cast=Cast.MULTICAST, **more):
-    return Answered(peer=N2, cast=cast, sequence=sequence, **({"size": 69, "distance": 0} | more))
+    return AnswerReceived(peer=N2, cast=cast, sequence=sequence, **({"size": 69, "distance": 0} | more))
 
 
 def spans(told):
@@ -86,7 +86,7 @@ def test_answers_that_follow_each_other_are_one_record(n1, told):
     assert told == []
     n1.flush()
     assert told == [
-        ToolAnswered(
+        ToolReplies(
             at_s=1.0,
             last_s=3.0,
             tool=3,
@@ -155,33 +155,35 @@ def test_a_machine_that_is_a_little_late_may_be_allowed_for(told):
 
 def test_requests_are_gathered_by_peer_and_told_with_the_moment_of_the_last(n1, told):
     for number in (1, 2):
-        n1(Asked(peer=N2, sequence=number), float(number))
-    n1(Asked(peer=N1, sequence=2), 2.0)
+        n1(RequestSent(peer=N2, sequence=number), float(number))
+    n1(RequestSent(peer=N1, sequence=2), 2.0)
     n1.flush()
     assert told == [
-        ToolAsked(at_s=2.0, tool=3, host="n1", peer="n2", first=1, count=2),
-        ToolAsked(at_s=2.0, tool=3, host="n1", peer="n1", first=2, count=1),
+        ToolRequests(at_s=2.0, tool=3, host="n1", peer="n2", first=1, count=2),
+        ToolRequests(at_s=2.0, tool=3, host="n1", peer="n1", first=2, count=1),
     ]
 
 
 def test_a_message_to_all_is_a_request_to_each(n1, told):
     for number in (1, 2):
-        n1(AskedAll(peers=(N2, N1), sequence=number), float(number))
+        n1(RequestSentToAll(peers=(N2, N1), sequence=number), float(number))
     n1.flush()
     assert told == [
-        ToolAsked(at_s=2.0, tool=3, host="n1", peer="n2", first=1, count=2),
-        ToolAsked(at_s=2.0, tool=3, host="n1", peer="n1", first=1, count=2),
+        ToolRequests(at_s=2.0, tool=3, host="n1", peer="n2", first=1, count=2),
+        ToolRequests(at_s=2.0, tool=3, host="n1", peer="n1", first=1, count=2),
     ]
 
 
 def test_figures_come_after_what_they_count_and_hosts_do_not_mix(records, told):
-    records.of("n2")(Asked(peer=N1, sequence=1), 1.0)
-    records.of("n1")(Asked(peer=N2, sequence=1), 1.0)
-    said = Figures(peer=N2, cast=Cast.MULTICAST, sent=1, received=0, duplicates=2, first=None, mean_s=0.25)
+    records.of("n2")(RequestSent(peer=N1, sequence=1), 1.0)
+    records.of("n1")(RequestSent(peer=N2, sequence=1), 1.0)
+    said = PeerStatistics(
+        peer=N2, cast=Cast.MULTICAST, sent=1, received=0, duplicates=2, first=None, mean_s=0.25
+    )
     records.of("n1")(said, 5.0)
     assert told == [
-        ToolAsked(at_s=1.0, tool=3, host="n1", peer="n2", first=1, count=1),
-        ToolFigures(
+        ToolRequests(at_s=1.0, tool=3, host="n1", peer="n2", first=1, count=1),
+        ToolStatistics(
             at_s=5.0,
             tool=3,
             host="n1",
@@ -197,12 +199,12 @@ def test_figures_come_after_what_they_count_and_hosts_do_not_mix(records, told):
 
 def test_lines_memberships_and_the_end_are_told_at_once(n1, told):
     n1(Join(group=GROUP), 0.5)
-    n1(Say(text="pinging", error=True), 1.0)
+    n1(OutputLine(text="pinging", error=True), 1.0)
     n1(Leave(group=GROUP), 2.0)
-    n1(Ended(status=1), 2.0)
+    n1(ProgramExited(status=1), 2.0)
     assert told == [
         Membership(at_s=0.5, node="n1", stream=3, joined=True),
-        ToolSaid(at_s=1.0, tool=3, host="n1", text="pinging", error=True),
+        ToolOutputLine(at_s=1.0, tool=3, host="n1", text="pinging", error=True),
         Membership(at_s=2.0, node="n1", stream=3, joined=False),
         ToolEnded(at_s=2.0, tool=3, host="n1", status=1),
     ]
@@ -219,7 +221,7 @@ def test_who_joins_for_several_sources_is_one_member_until_the_last_is_left(n1, 
 
 def test_what_has_ended_is_in_no_group(n1, told):
     n1(Join(group=GROUP), 0.5)
-    n1(Ended(status=0), 2.0)
+    n1(ProgramExited(status=0), 2.0)
     assert told[1:] == [
         Membership(at_s=2.0, node="n1", stream=3, joined=False),
         ToolEnded(at_s=2.0, tool=3, host="n1", status=0),
@@ -233,7 +235,7 @@ def test_names_of_hosts_stand_for_all_their_addresses(n1, told):
         IPv6Address("fd00::2"): "n2",
         IPv6Address("fe80::2"): "n2",
     }
-    n1(Asked(peer=IPv4Address("192.0.2.1"), sequence=1), 1.0)
+    n1(RequestSent(peer=IPv4Address("192.0.2.1"), sequence=1), 1.0)
     n1.flush()
     assert told[0].peer == "192.0.2.1"
 
@@ -245,13 +247,13 @@ def test_what_is_wanted_of_a_group_follows_the_joins(told):
     n1(Join(group=GROUP, source=N1), 0.0)
     n1(Leave(group=GROUP, source=N2), 0.0)
     n1(Join(group=GROUP), 0.0)
-    n1(Ended(status=0), 0.0)
+    n1(ProgramExited(status=0), 0.0)
     include = FilterMode.INCLUDE
     assert wants == [
         ("n1", 3, GROUP, SourceFilter(mode=include, sources=(N2,))),
         ("n1", 3, GROUP, SourceFilter(mode=include, sources=(N1, N2))),
         ("n1", 3, GROUP, SourceFilter(mode=include, sources=(N1,))),
-        ("n1", 3, GROUP, EVERY_SOURCE),
+        ("n1", 3, GROUP, ANY_SOURCE),
         ("n1", 3, GROUP, None),
     ]
     assert n1.has_ended

@@ -6,14 +6,14 @@ import socket
 import pytest
 from multicast_harness.engine.control import addresses
 from multicast_harness.engine.control.addresses import NameTakenError, NoLabError
-from multicast_harness.name_matching import UnknownNameError, meant
+from multicast_harness.name_matching import UnknownNameError, resolve_name
 
 
 @pytest.mark.parametrize(
     ("word", "found"), [("n1", "n1"), ("sw", "sw1"), ("sw1", "sw1"), ("r", "rt1"), ("n2.", "n2.bond")]
 )
 def test_a_name_is_meant_by_itself_or_by_its_only_beginning(word: str, found: str) -> None:
-    assert meant(word, ("sw1", "sw1", "n1", "n11", "n2", "n2.bond", "rt1"), "device") == found
+    assert resolve_name(word, ("sw1", "sw1", "n1", "n11", "n2", "n2.bond", "rt1"), "device") == found
 
 
 @pytest.mark.parametrize(
@@ -26,7 +26,7 @@ def test_a_name_is_meant_by_itself_or_by_its_only_beginning(word: str, found: st
 )
 def test_what_is_not_clear_is_told_with_what_there_is(word: str, told: str) -> None:
     with pytest.raises(UnknownNameError) as caught:
-        meant(word, ("n1", "n2"), "node")
+        resolve_name(word, ("n1", "n2"), "node")
     assert told in str(caught.value)
 
 
@@ -59,6 +59,6 @@ def test_a_name_that_another_user_took_is_no_lab(monkeypatch: pytest.MonkeyPatch
 def test_another_user_is_not_talked_to(monkeypatch: pytest.MonkeyPatch) -> None:
     here, there = socket.socketpair()
     with here, there:
-        assert addresses.is_own(here)
+        assert addresses.is_same_user(here)
         monkeypatch.setattr(os, "getuid", lambda: 4711)
-        assert not addresses.is_own(here)
+        assert not addresses.is_same_user(here)

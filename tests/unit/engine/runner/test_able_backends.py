@@ -22,12 +22,12 @@ def _three(monkeypatch):
 
 
 def test_the_first_one_that_this_machine_can_run_is_taken():
-    assert backends.first_able(("first", "third", "second")) == "third"
+    assert backends.first_available(("first", "third", "second")) == "third"
 
 
 def test_where_none_can_run_every_cure_is_named():
     with pytest.raises(HostError) as refused:
-        backends.first_able(("first", "second"))
+        backends.first_available(("first", "second"))
     assert (refused.value.missing, refused.value.cure) == (
         "no rights; no kernel",
         "get rights; or get kernel",

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness.engine.runner.backends import create
-from multicast_harness.engine.runner.limit_locations import refuse
+from multicast_harness.engine.runner.limit_locations import check_supported
 from multicast_harness.errors import ScenarioError
 from multicast_harness.plan.build import build_all
 
@@ -36,7 +36,7 @@ def refused(folder: Path, text: str, variant: str) -> list[str]:
     path.write_text(text, encoding="utf-8")
     (plan,) = (plan for plan in build_all(path) if plan.variant == variant)
     with pytest.raises(ScenarioError) as caught:
-        refuse(plan, create("netns"))
+        check_supported(plan, create("netns"))
     return [f"{one.line}:{one.column}: {one.message.partition(' s ')[0]}" for one in caught.value.problems]
 
 

@@ -34,7 +34,7 @@ def test_a_kernel_that_does_not_tell_is_never_busy(tmp_path: Path) -> None:
 
 
 def test_deliveries_count_senders_hearers_and_speed(make_plan: Callable[..., Plan]) -> None:
-    assert load.deliveries_a_second(make_plan()) == 3 * 3 * 100
+    assert load.deliveries_per_second(make_plan()) == 3 * 3 * 100
 
 
 def test_big_labs_have_the_machine_for_themselves(make_plan: Callable[..., Plan]) -> None:
@@ -42,9 +42,9 @@ def test_big_labs_have_the_machine_for_themselves(make_plan: Callable[..., Plan]
     many_hosts = replace(small, hosts=small.hosts * 40)
     much_traffic = replace(small, streams=(replace(small.streams[0], period_s=0.01),))
 
-    assert not load.wants_to_be_alone(small)
-    assert load.wants_to_be_alone(many_hosts)
-    assert load.wants_to_be_alone(much_traffic)
+    assert not load.needs_exclusive_run(small)
+    assert load.needs_exclusive_run(many_hosts)
+    assert load.needs_exclusive_run(much_traffic)
     assert load.weight(small) == 1 < load.weight(many_hosts) < load.weight(much_traffic)
     assert load.weight(small, "netns") == 1 < load.weight(small, "mininet")
 
@@ -52,5 +52,5 @@ def test_big_labs_have_the_machine_for_themselves(make_plan: Callable[..., Plan]
 @pytest.mark.parametrize(("goes_first", "places"), [(True, 80), (False, 48)])
 def test_more_labs_fit_where_they_go_before_other_programs(monkeypatch, goes_first, places):
     monkeypatch.setattr(load, "cores", lambda: 4)
-    monkeypatch.setattr(load, "may_go_first", lambda: goes_first)
-    assert load.places() == places
+    monkeypatch.setattr(load, "can_raise_priority", lambda: goes_first)
+    assert load.slot_count() == places

@@ -13,7 +13,14 @@ import pytest
 from multicast_harness.analysis.verdicts.judge import Status
 from multicast_harness.engine.runner import load, plan_file
 from multicast_harness.engine.runner import pool as pool_module
-from multicast_harness.engine.runner.events import Entered, Event, Finished, Held, Progress, Queued
+from multicast_harness.engine.runner.events import (
+    Event,
+    Finished,
+    LabLeftRunning,
+    PhaseEntered,
+    Progress,
+    Queued,
+)
 from multicast_harness.engine.runner.pool import Pool
 from multicast_harness.engine.runner.session import RunRequest
 from multicast_harness.errors import ExitCode, HostError, LabError, ScenarioError
@@ -97,7 +104,7 @@ def test_events_tell_the_run_in_order(
 
     assert isinstance(seen[0], Queued)
     assert isinstance(seen[-1], Finished)
-    phases = [event.phase for event in seen if isinstance(event, Entered)]
+    phases = [event.phase for event in seen if isinstance(event, PhaseEntered)]
     assert phases == ["start", "build", "run", "tear down", "judge"]
     assert any(isinstance(event, Progress) and event.of_s == 10.0 for event in seen)
 
@@ -117,7 +124,7 @@ def test_several_run_at_once_while_the_machine_is_idle(
 
     names = [(type(event), event.key) for event in seen]
     ended = next(index for index, (kind, _) in enumerate(names) if kind is Finished)
-    started = {event.key for event in seen[:ended] if isinstance(event, Entered)}
+    started = {event.key for event in seen[:ended] if isinstance(event, PhaseEntered)}
     assert len(started) > 1
 
 
@@ -132,7 +139,7 @@ def test_no_more_than_jobs_run_at_once(
 
     alive = 0
     for event in seen:
-        if isinstance(event, Entered) and event.phase == "start":
+        if isinstance(event, PhaseEntered) and event.phase == "start":
             alive += 1
         if isinstance(event, Finished):
             alive -= 1
@@ -151,7 +158,7 @@ def test_the_longest_starts_first_and_the_biggest_last(
         for key in ("long", "short", "big"):
             pool.wait(key)
 
-    started = [event.key for event in seen if isinstance(event, Entered) and event.phase == "start"]
+    started = [event.key for event in seen if isinstance(event, PhaseEntered) and event.phase == "start"]
     assert started == ["running", "long", "short", "big"]
 
 
@@ -173,7 +180,7 @@ def test_a_busy_machine_gets_no_further_lab(
         event for event in seen if isinstance(event, Finished) or getattr(event, "phase", "") == "start"
     ]
     assert len(order) == 3
-    assert [type(event) for event in started] == [Entered, Finished] * 3
+    assert [type(event) for event in started] == [PhaseEntered, Finished] * 3
 
 
 def test_a_broken_lab_tells_what_broke(
@@ -347,7 +354,7 @@ def test_a_lab_that_takes_too_long_is_ended_and_says_where_it_was(
     make_plan: MakePlan, request_of: Callable[..., RunRequest], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(pool_module, "GRACE_S", -7.0)  # the scenario itself takes 10 s
-    monkeypatch.setattr(pool_module, "GRACE_A_HOST_S", 0.0)
+    monkeypatch.setattr(pool_module, "GRACE_PER_HOST_S", 0.0)
     with Pool() as pool:
         pool.submit("a", request_of(make_plan("slow", speed=1.0)))
         outcome = pool.wait("a")
@@ -359,10 +366,10 @@ def test_a_lab_that_takes_too_long_is_ended_and_says_where_it_was(
 def test_a_held_lab_is_judged_and_ends_when_asked(
     make_plan: MakePlan, request_of: Callable[..., RunRequest]
 ) -> None:
-    held: list[Held] = []
+    held: list[LabLeftRunning] = []
 
     def listen(event: Event) -> None:
-        if isinstance(event, Held):
+        if isinstance(event, LabLeftRunning):
             held.append(event)
             pool.cancel("a")
 

@@ -7,7 +7,7 @@ import pytest
 from multicast_harness.analysis.observations.model import Ended, Started
 from multicast_harness.analysis.observations.record import read
 from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner.events import Entered, Event
+from multicast_harness.engine.runner.events import Event, PhaseEntered
 from multicast_harness.engine.runner.predict import predict
 from multicast_harness.engine.runner.session import RunRequest, run_plan
 from multicast_harness.errors import ExitCode, LabError, ScenarioError
@@ -90,7 +90,7 @@ def test_listeners_hear_the_phases(make_plan: MakePlan) -> None:
 
     predict(make_plan(), backend=VIRTUAL, listen=heard.append, key="a::b")
 
-    assert [(event.key, event.phase) for event in heard if isinstance(event, Entered)] == [
+    assert [(event.key, event.phase) for event in heard if isinstance(event, PhaseEntered)] == [
         ("a::b", "build"),
         ("a::b", "run"),
         ("a::b", "tear down"),

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from multicast_harness.analysis.comparison.compare import compare
 from multicast_harness.analysis.comparison.model import Agreement
-from multicast_harness.analysis.observations.model import TableLine
+from multicast_harness.analysis.observations.model import TableUpdate
 from multicast_harness.engine.runner.predict import predict
-from multicast_harness.engine.runner.reseeding import compare_by_draws
+from multicast_harness.engine.runner.reseeding import compare_with_reseeding
 from multicast_harness.plan.build import build
 from multicast_harness.scenario.loader import load
 
@@ -28,7 +28,7 @@ def records(plan, seed):
 
 def learns(found):
     return any(
-        isinstance(one, TableLine) and (one.switch, one.port, one.table) == ("sw1", "p3", "member")
+        isinstance(one, TableUpdate) and (one.switch, one.port, one.table) == ("sw1", "p3", "member")
         for one in found
     )
 
@@ -39,14 +39,16 @@ def test_who_answers_first_is_luck(plan):
     without = next(found for found in by_seed.values() if not learns(found))
     assert compare(plan, without, with_line).agreement is Agreement.DIFFERENT
     for leads in (False, True):
-        found = compare_by_draws(plan, without, with_line, "model", model_leads=leads)
+        found = compare_with_reseeding(plan, without, with_line, "model", model_leads=leads)
         assert found.agreement is Agreement.ALIKE
         assert "model gives the same result" in found.chance[-1]
 
 
 def test_what_no_luck_explains_parts_them(plan):
     known = records(plan, plan.seed)
-    deaf = [one for one in known if not isinstance(one, TableLine) or (one.switch, one.port) != ("sw2", "p1")]
-    found = compare_by_draws(plan, deaf, known, "model")
+    deaf = [
+        one for one in known if not isinstance(one, TableUpdate) or (one.switch, one.port) != ("sw2", "p1")
+    ]
+    found = compare_with_reseeding(plan, deaf, known, "model")
     assert found.agreement is Agreement.DIFFERENT
     assert found.first.hop == "sw2"

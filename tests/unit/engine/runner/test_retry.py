@@ -12,7 +12,7 @@ from multicast_harness.engine.runner import backends, retry
 from multicast_harness.engine.runner.events import Event, Queued
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.retry import again_if_spoilt, is_final
+from multicast_harness.engine.runner.retry import is_final, plan_retry
 from multicast_harness.engine.runner.session import RunRequest, run_plan
 from multicast_harness.errors import LabError
 from multicast_harness.plan.types.model import Plan
@@ -79,7 +79,7 @@ def test_a_run_in_virtual_time_would_be_the_same_again(
     plan = make_plan("late")
     outcome = Outcome(plan=plan, backend=backend, lost=True)
 
-    assert (retry.again_if_spoilt(request_of(plan, backend=backend), outcome) is not None) is repeated
+    assert (retry.plan_retry(request_of(plan, backend=backend), outcome) is not None) is repeated
 
 
 def test_without_a_kernel_a_run_is_made_again_alone(
@@ -127,7 +127,7 @@ def test_some_runs_are_made_again_where_they_were(
     request = request_of(make_plan("late"), **changes)
     spoilt = Outcome(plan=request.plan, backend=request.backend, status=Status.PASSED, lost=True)
 
-    repeated = again_if_spoilt(request, spoilt)
+    repeated = plan_retry(request, spoilt)
 
     assert repeated is not None
     assert (repeated.backend, repeated.suffix) == (request.backend, "-alone")
@@ -139,7 +139,7 @@ def test_a_plan_of_very_many_deliveries_is_not_computed(pool: Pool, make_plan: M
     busy = replace(plan, streams=(replace(plan.streams[0], period_s=0.00001),))
     spoilt = Outcome(plan=plan, backend="fake", status=Status.PASSED, lost=True)
 
-    backend_of = [again_if_spoilt(request_of(one), spoilt) for one in (plan, busy)]
+    backend_of = [plan_retry(request_of(one), spoilt) for one in (plan, busy)]
 
     assert [one.backend for one in backend_of if one is not None] == ["virtual", "fake"]
 
@@ -148,7 +148,7 @@ def test_a_run_that_was_asked_for_in_virtual_time_counts(make_plan: MakePlan) ->
     plan = make_plan()
     unsure = Outcome(plan=plan, backend="virtual", status=Status.PASSED, lost=True)
 
-    assert again_if_spoilt(request_of(plan, backend="virtual"), unsure) is None
+    assert plan_retry(request_of(plan, backend="virtual"), unsure) is None
 
 
 def test_a_failed_run_is_retried_only_if_the_host_disturbed_it(make_plan: MakePlan) -> None:
@@ -157,7 +157,7 @@ def test_a_failed_run_is_retried_only_if_the_host_disturbed_it(make_plan: MakePl
     assert (failed.status, failed.impairments) == (Status.FAILED, "")
     disturbed = replace(failed, impairments="this host was delayed by 10 ms")
 
-    assert again_if_spoilt(request, failed) is None
+    assert plan_retry(request, failed) is None
     assert is_final(request, failed)
-    assert again_if_spoilt(request, disturbed) is not None
+    assert plan_retry(request, disturbed) is not None
     assert not is_final(request, disturbed)

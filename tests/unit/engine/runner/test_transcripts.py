@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import ToolSaid
+from multicast_harness.analysis.observations.model import ToolOutputLine
 from multicast_harness.analysis.observations.record import Recorder, read
 from multicast_harness.engine.runner.transcripts import Transcripts
 from multicast_harness.plan.build import build_all
@@ -16,9 +16,9 @@ def test_lines_go_to_the_records_and_to_a_file_of_their_host(tmp_path):
     plan = build_all(ROOT / "tests/golden/tools/in.scenario.yaml")[0]
     fast = next(tool for tool in plan.tools if tool.name == "fast")
     said = [
-        ToolSaid(at_s=1.0, tool=fast.number, host="n1", text="10.77.0.2 : waiting for response msg"),
-        ToolSaid(at_s=2.0, tool=fast.number, host="n2", text="", error=True),
-        ToolSaid(at_s=3.0, tool=fast.number, host="n1", text="10.77.0.2 : joined"),
+        ToolOutputLine(at_s=1.0, tool=fast.number, host="n1", text="10.77.0.2 : waiting for response msg"),
+        ToolOutputLine(at_s=2.0, tool=fast.number, host="n2", text="", error=True),
+        ToolOutputLine(at_s=3.0, tool=fast.number, host="n1", text="10.77.0.2 : joined"),
     ]
     path = tmp_path / "run.jsonl"
     with Recorder(path) as recorder, Transcripts(recorder, tmp_path, plan) as keeper:

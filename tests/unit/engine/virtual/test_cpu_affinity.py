@@ -23,7 +23,7 @@ def test_programs_that_run_already_move_with_their_kernel_and_nobody_else(start)
     allowed = os.sched_getaffinity(0)
     kernel, stranger = start(), start()
     program = start(kernel)
-    with cpu_affinity.on_one_processor(kernel):
+    with cpu_affinity.pinned_to_one_cpu(kernel):
         assert len(os.sched_getaffinity(kernel)) == 1
         assert os.sched_getaffinity(program) == os.sched_getaffinity(kernel)
         assert os.sched_getaffinity(stranger) == os.sched_getaffinity(0) == allowed
@@ -35,7 +35,7 @@ def test_no_processor_is_shared_while_another_is_free(start):
     for _ in range(2):  # the first time has given all of them back
         with ExitStack() as stack:
             for kernel in kernels:
-                stack.enter_context(cpu_affinity.on_one_processor(kernel))
+                stack.enter_context(cpu_affinity.pinned_to_one_cpu(kernel))
             *first, last = (number for kernel in kernels for number in os.sched_getaffinity(kernel))
         assert sorted(first) == sorted(allowed)
         assert last in allowed

@@ -8,7 +8,7 @@ import termios
 from contextlib import suppress
 
 import pytest
-from multicast_harness.engine.virtual.multiplexer import Junction
+from multicast_harness.engine.virtual.multiplexer import Multiplexer
 from multicast_harness.errors import LabError
 
 HOLDS = 4096 - 128
@@ -24,8 +24,8 @@ class Both:
         for end in self._line:
             end.setblocking(False)
         self.notes, self.there, self.most_unread = [], [], 0
-        self.outside = Junction(here.fileno(), noted=self.notes.append)
-        self.inside = Junction(there.fileno(), opened=self._open)
+        self.outside = Multiplexer(here.fileno(), noted=self.notes.append)
+        self.inside = Multiplexer(there.fileno(), opened=self._open)
 
     def _pair(self):
         made = socket.socketpair()

@@ -11,7 +11,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     Snooping,
     TotemSettings,
 )
-from multicast_harness.diagnostics.diagnosis.formatting import in_words
+from multicast_harness.diagnostics.diagnosis.formatting import describe_fact
 from multicast_harness.ingest.configs.facts import facts
 from multicast_harness.ingest.configs.read import read as read_configuration
 from multicast_harness.ingest.outputs.read import read
@@ -109,7 +109,7 @@ def test_a_fragment_does_not_show_that_the_querier_is_off():
 @pytest.mark.parametrize("path", sorted(GOLDEN.glob("*/in.*")), ids=lambda path: path.parent.name)
 def test_read_finds_the_facts_of_every_configuration_that_import_parses(path):
     text = path.read_text(encoding="utf-8")
-    found = {in_words(fact).partition(", local querier")[0] for fact in read(text).facts}
+    found = {describe_fact(fact).partition(", local querier")[0] for fact in read(text).facts}
     assert {
-        in_words(fact).partition(", local querier")[0] for fact in facts(read_configuration(text))
+        describe_fact(fact).partition(", local querier")[0] for fact in facts(read_configuration(text))
     } <= found

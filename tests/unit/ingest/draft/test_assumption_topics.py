@@ -4,7 +4,7 @@ import pytest
 from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.read import read_all
 from multicast_harness.ingest.draft._redaction import redact_draft
-from multicast_harness.ingest.draft._repair import fitted
+from multicast_harness.ingest.draft._repair import fit_to_scenario
 from multicast_harness.ingest.draft.network import draft
 
 CONTROL, VXLAN = AssumptionTopic.MULTICAST_CONTROL, AssumptionTopic.VXLAN
@@ -36,7 +36,7 @@ MAC_ACL = " mac access-group M in\nmac access-list extended M\n deny any any\n"
 )
 def test_an_assumption_keeps_its_topic_through_redaction_and_repair(text, quoted, expected):
     devices = list(read_all(text, "core.cfg"))
-    assumptions = fitted(redact_draft(draft(devices), devices), devices).assumptions
+    assumptions = fit_to_scenario(redact_draft(draft(devices), devices), devices).assumptions
     (assumption,) = (assumption for assumption in assumptions if quoted in assumption.text)
     assert set(filter(assumption.has_topic, AssumptionTopic)) == expected
     assert "topic" not in assumption.as_data()

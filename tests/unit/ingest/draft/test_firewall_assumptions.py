@@ -4,7 +4,7 @@ import pytest
 from multicast_harness.ingest.draft.firewalls import firewall_assumptions, with_firewalls
 from multicast_harness.ingest.draft.model import DraftNode
 from multicast_harness.ingest.draft.outputs import outputs
-from multicast_harness.ingest.outputs.base.text import lines_of
+from multicast_harness.ingest.outputs.base.text import numbered_lines
 
 NODE = DraftNode(name="n1", on="core", address="10.44.0.11")
 KNOWN = {"n1": "vmbr0"}
@@ -24,7 +24,7 @@ def nft(table, hook, rule, kind="filter"):
 
 
 def rules_of(text, source="n1.rules"):
-    return outputs(lines_of(text), source).evidence.rules
+    return outputs(numbered_lines(text), source).evidence.rules
 
 
 def reported(text, source="n1.rules", interfaces=KNOWN, node=NODE, **options):

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness.assumptions import AssumptionKind
-from multicast_harness.ingest.configs.base.model import Bridge, Port, Routed, Tunnel, VlanInterface
+from multicast_harness.ingest.configs.base.model import Bridge, Port, RoutedInterface, Tunnel, VlanInterface
 from multicast_harness.ingest.configs.linux import bridge_settings, ovs_settings
 from multicast_harness.ingest.configs.read import read
 from multicast_harness.ingest.draft._host_assumptions import host_assumptions
@@ -229,7 +229,7 @@ EDITS = [
     (NAMED, NAMED.replace("eno1", "eno1.7")),
 ]
 NO_EFFECT = {
-    *((kind.__name__, "name") for kind in (Bridge, Port, Routed, Tunnel, VlanInterface)),
+    *((kind.__name__, "name") for kind in (Bridge, Port, RoutedInterface, Tunnel, VlanInterface)),
     ("Port", "description"),
     ("Routed", "description"),
     ("Bridge", "mld_version"),

@@ -2,7 +2,7 @@
 
 import pytest
 from multicast_harness.ingest.draft.outputs import outputs
-from multicast_harness.ingest.outputs.base.text import lines_of
+from multicast_harness.ingest.outputs.base.text import numbered_lines
 
 from tests.unit.ingest.draft.conftest import switch
 
@@ -128,7 +128,7 @@ FORMS = {
 
 
 def seen(text):
-    return outputs(lines_of(text), "x").evidence.neighbours
+    return outputs(numbered_lines(text), "x").evidence.neighbours
 
 
 @pytest.mark.parametrize("text", FORMS)
@@ -155,7 +155,7 @@ def test_several_neighbours_behind_one_port():
 
 def test_a_table_ends_where_a_configuration_begins():
     text = LLDP + "far                 Gi1/0/24       120        B,R             Gi1/0/1\nhostname near\n"
-    assert outputs(lines_of(text), "x").lines == {1, 2}
+    assert outputs(numbered_lines(text), "x").lines == {1, 2}
 
 
 def test_a_name_cut_off_is_completed_and_a_shorter_name_is_not(drafted):

@@ -15,8 +15,15 @@ from multicast_harness.ingest.configs._unmodelled import (
     all_settings,
     report_unmodelled,
 )
-from multicast_harness.ingest.configs.base.line_coverage import Fate
-from multicast_harness.ingest.configs.base.model import Device, Port, Routed, State, StaticGroup, Vlan
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness.ingest.configs.base.model import (
+    Device,
+    Port,
+    RoutedInterface,
+    State,
+    StaticGroup,
+    Vlan,
+)
 from multicast_harness.ingest.configs.read import read
 from multicast_harness.ingest.draft.network import draft
 from multicast_harness.ingest.draft.text import network_text
@@ -91,16 +98,16 @@ CHANGES = {
         assign(lambda device: device.ports["GigabitEthernet1/0/24"], is_down=True),
         assign(uplink, members=[]),
     ),
-    (Routed, "address"): (assign(svi, address="10.40.0.9/24"),),
-    (Routed, "vlan"): (assign(svi, vlan=41),),
-    (Routed, "is_down"): (assign(svi, is_down=True),),
-    (Routed, "pim"): (assign(lambda device: device.querier, state=State.DISABLED), ROUTER),
-    (Routed, "runs_igmp"): (
+    (RoutedInterface, "address"): (assign(svi, address="10.40.0.9/24"),),
+    (RoutedInterface, "vlan"): (assign(svi, vlan=41),),
+    (RoutedInterface, "is_down"): (assign(svi, is_down=True),),
+    (RoutedInterface, "pim"): (assign(lambda device: device.querier, state=State.DISABLED), ROUTER),
+    (RoutedInterface, "runs_igmp"): (
         assign(lambda device: device.querier, state=State.DISABLED),
         assign(svi, runs_igmp=True),
     ),
-    (Routed, "has_ipv6"): (IPV6, assign(svi, has_ipv6=False)),
-    (Routed, "runs_mld"): (IPV6, assign(svi, runs_mld=False)),
+    (RoutedInterface, "has_ipv6"): (IPV6, assign(svi, has_ipv6=False)),
+    (RoutedInterface, "runs_mld"): (IPV6, assign(svi, runs_mld=False)),
     (Device, "host"): (assign(itself, host="c"),),
     (Device, "mtu"): (assign(itself, mtu=9000),),
     (Device, "header"): (assign(itself, mtu=9000), assign(itself, header=18)),
@@ -115,7 +122,7 @@ CHANGES = {
 """For each consumed field: the edits that prepare the switch, then the edit that must have an effect."""
 NOT_DRAFTED = {
     Port: {"name": "key", "lacks_members": "label", "settings": "tested by key"},
-    Routed: {
+    RoutedInterface: {
         "name": "key",
         "description": "label",
         "settings": "tested by key",
@@ -192,7 +199,7 @@ def test_the_lines_of_unmodelled_settings_are_found(case):
             lines = [
                 line
                 for line, fate, _ in ledger
-                if fate is not Fate.USED or len(ledger.clauses(line)) > 1
+                if fate is not LineStatus.USED or len(ledger.clauses(line)) > 1
                 if any(re.search(setting.syntax, clause.text) for clause in ledger.clauses(line))
             ]
             assert lines or settings[key] in {False, 2, "permanent"}, f"no line is reported for {key}"

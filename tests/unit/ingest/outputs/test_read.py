@@ -18,9 +18,9 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     QuerierSeen,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import quick, span_s
-from multicast_harness.ingest.outputs.base.text import Prompt, heading, prompt
-from multicast_harness.ingest.outputs.read import SHAPES, read, together
+from multicast_harness.ingest.outputs.base.output_format import build_prefilter, parse_duration_s
+from multicast_harness.ingest.outputs.base.text import Prompt, parse_heading, parse_prompt
+from multicast_harness.ingest.outputs.read import FORMATS, read, resolve_omping_hosts
 from multicast_harness.net.protocols.probes.program import Cast
 
 SAMPLES = sorted(
@@ -62,7 +62,7 @@ def test_outputs_in_files_of_their_own_say_it_too():
     files = [text[: cuts[0]], text[cuts[0] : cuts[1]], text[cuts[1] :]]
     alone = [read(file, f"{number}.txt") for number, file in enumerate(files)]
     assert [section.host for reading in alone for section in reading.sections] == ["", "", ""]
-    readings = together(alone)
+    readings = resolve_omping_hosts(alone)
     assert [reading.sections[0].host for reading in readings] == ["node1", "node2", "node3"]
     cause = diagnose([fact for reading in readings for fact in reading.facts])[0]
     assert cause.key == "node-deaf"
@@ -249,7 +249,7 @@ def test_firewall_that_cannot_be_evaluated_may_drop():
     ],
 )
 def test_prompts(line, host, command):
-    assert prompt(line) == Prompt(host=host, command=command)
+    assert parse_prompt(line) == Prompt(host=host, command=command)
 
 
 @pytest.mark.parametrize(
@@ -264,7 +264,7 @@ def test_prompts(line, host, command):
     ],
 )
 def test_no_prompts(line):
-    assert prompt(line) is None
+    assert parse_prompt(line) is None
 
 
 @pytest.mark.parametrize(
@@ -272,7 +272,7 @@ def test_no_prompts(line):
     [("n1:", "n1"), ("=== node-1 ===", "node-1"), ("# on n1", "n1"), ("Hello all,", ""), ("", "")],
 )
 def test_headings(line, host):
-    assert heading(line) == host
+    assert parse_heading(line) == host
 
 
 @pytest.mark.parametrize(
@@ -289,7 +289,7 @@ def test_headings(line, host):
     ],
 )
 def test_spans(text, seconds):
-    assert span_s(text) == seconds
+    assert parse_duration_s(text) == seconds
 
 
 def test_an_unverified_form_is_marked(monkeypatch):
@@ -298,17 +298,17 @@ def test_an_unverified_form_is_marked(monkeypatch):
 
     from multicast_harness.ingest.outputs import read as module  # noqa: PLC0415
 
-    doubted = tuple(replace(shape, verified=False) for shape in SHAPES)
-    monkeypatch.setattr(module, "SHAPES", doubted)
+    doubted = tuple(replace(shape, verified=False) for shape in FORMATS)
+    monkeypatch.setattr(module, "FORMATS", doubted)
     (section,) = read(sample("fastiron.txt")).sections
     assert not section.verified
     assert {fact.at.verified for fact in section.facts} == {False}
 
 
 def test_no_beginning_of_a_form_is_missed_by_the_quick_test():
-    may_begin = quick(SHAPES)
+    may_begin = build_prefilter(FORMATS)
     for line in {line for text in TEXTS for line in text.splitlines()}:
-        assert may_begin(line) or not any(shape.begins.search(line) for shape in SHAPES), line
+        assert may_begin(line) or not any(shape.begins.search(line) for shape in FORMATS), line
 
 
 @given(st.text())
@@ -389,13 +389,13 @@ def test_one_summary_with_gaps_in_it_is_of_one_node():
 
 
 def test_a_prompt_of_a_name_alone_is_known_by_its_command():
-    assert prompt("alpha$ omping a b") == Prompt(host="alpha", command="omping a b")
-    assert prompt("costs$ 12") is None
+    assert parse_prompt("alpha$ omping a b") == Prompt(host="alpha", command="omping a b")
+    assert parse_prompt("costs$ 12") is None
 
 
 @pytest.mark.parametrize("word", ["Output:", "true", "Thanks", "Hi", "Firewall:"])
 def test_words_that_are_no_hosts(word):
-    assert heading(word) == ""
+    assert parse_heading(word) == ""
     (one,) = figures(f"{word}\n{SUMMARY.format('n2', 600, 0)}")
     assert one.where == ""
 

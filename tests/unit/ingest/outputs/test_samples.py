@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from multicast_harness.diagnostics.diagnosis import diagnose, verdict
 from multicast_harness.diagnostics.diagnosis.facts import HostAddress, NoQuerier, RouterPorts
-from multicast_harness.diagnostics.diagnosis.formatting import in_words
-from multicast_harness.ingest.outputs.read import SHAPES, read
+from multicast_harness.diagnostics.diagnosis.formatting import describe_fact
+from multicast_harness.ingest.outputs.read import FORMATS, read
 
 HERE = Path(__file__).parent
 SAMPLES = sorted(path for path in (HERE / "samples").iterdir() if path.suffix in {".txt", ".json"})
@@ -24,7 +24,7 @@ def told(text):
         for section in reading.sections
     )
     for fact in reading.facts:
-        yield f"  {fact.at.line}: {fact.where}: {in_words(fact)}"
+        yield f"  {fact.at.line}: {fact.where}: {describe_fact(fact)}"
     yield from (f"  ?? {line.number}: {line.text}" for line in reading.unknown)
     causes = diagnose(reading.facts)
     yield f"  => {verdict(reading.facts, causes)}"
@@ -42,7 +42,7 @@ def test_all_samples_are_told():
 
 
 def facts_of(text):
-    return [(type(fact).__name__, fact.where, in_words(fact)) for fact in read(text).facts]
+    return [(type(fact).__name__, fact.where, describe_fact(fact)) for fact in read(text).facts]
 
 
 @pytest.mark.parametrize("path", SAMPLES, ids=lambda path: path.name)
@@ -99,7 +99,7 @@ def nothing_there(text):
     missing = [
         one for one in facts if isinstance(one, NoQuerier) or (isinstance(one, RouterPorts) and not one.ports)
     ]
-    return {(one.where, in_words(one)) for one in missing}
+    return {(one.where, describe_fact(one)) for one in missing}
 
 
 @pytest.mark.parametrize("how", WEAR)
@@ -137,7 +137,7 @@ def test_all_samples_in_one_text_give_the_facts_of_each():
     apart = [fact for text in texts for fact in read(text).facts]
     # That the one who asks is "somewhere" is said by the prompts alone.
     one, other = (
-        [in_words(fact) for fact in facts if not isinstance(fact, HostAddress)]
+        [describe_fact(fact) for fact in facts if not isinstance(fact, HostAddress)]
         for facts in (together.facts, apart)
     )
     assert one == other
@@ -145,7 +145,7 @@ def test_all_samples_in_one_text_give_the_facts_of_each():
 
 def test_the_manual_counts_samples_and_forms():
     page = (HERE.parents[3] / "docs/guides/reading.md").read_text(encoding="utf-8")
-    assert f"{len(SAMPLES)} samples in {len(SHAPES)} forms" in page
+    assert f"{len(SAMPLES)} samples in {len(FORMATS)} forms" in page
 
 
 if __name__ == "__main__":

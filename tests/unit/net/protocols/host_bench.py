@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 from ipaddress import IPv4Address
 
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, Effect, Send
+from multicast_harness.net.protocols.effects import ANY_SOURCE, Effect, Send
 from multicast_harness.net.protocols.host import MembershipHost
 from multicast_harness.net.protocols.host_config import HostConfig
 from multicast_harness.net.wire import igmp, membership
@@ -35,7 +35,7 @@ class HostBench:
         self.said += [(self.now, frame) for frame in frames]
         return [frame.message for frame in frames]
 
-    def join(self, group: IPv4Address = GROUP, sources=EVERY_SOURCE) -> list[membership.Message]:
+    def join(self, group: IPv4Address = GROUP, sources=ANY_SOURCE) -> list[membership.Message]:
         return self.keep(self.host.join(group, self.now, sources))
 
     def leave(self, group: IPv4Address = GROUP) -> list[membership.Message]:

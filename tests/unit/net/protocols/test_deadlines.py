@@ -5,7 +5,7 @@ import math
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.deadlines import Deadlines, FewDeadlines
+from multicast_harness.net.protocols.deadlines import Deadlines, SmallDeadlines
 
 keys = st.sampled_from("abcdefghijkl")
 times = st.integers(0, 20).map(float) | st.just(math.inf)
@@ -94,7 +94,7 @@ def test_a_refresh_does_not_grow_the_heap():
 @given(st.lists(steps, max_size=60))
 def test_few_deadlines_are_the_same(done):
     many: Deadlines[str] = Deadlines()
-    few: FewDeadlines[str] = FewDeadlines()
+    few: SmallDeadlines[str] = SmallDeadlines()
     for what, key, at in done:
         if what == "set":
             many.set(key, at)
@@ -121,7 +121,7 @@ def test_a_timer_that_was_found_is_moved_until_it_is_taken_out():
     timer.due = 20.0
     assert timers.pop_due(15.0) == () and timers.next() == 20.0
     timer.due = 5.0
-    timers.sooner(timer)
+    timers.requeue(timer)
     assert timers.pop_due(5.0) == ("a",) and not timer.running
     timers.set("a", 30.0)
     timers.clear()

@@ -228,7 +228,7 @@ def test_a_query_from_a_global_address_is_dropped():
     router = Querier(mld_querier(), ports=("eth0",))
     router.start(0.0)
     frame = Dialect.MLD.frame(Query(version=1), source_mac=HOST_MAC, source=IPv6Address("2001:db8::1"))
-    assert router.receive("eth0", frame, 1.0) == [] and router.acting
+    assert router.receive("eth0", frame, 1.0) == [] and router.is_active
 
 
 def test_a_report_from_no_address_is_taken():

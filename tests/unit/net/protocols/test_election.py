@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness.net.protocols.causes import Cause, CauseKind
-from multicast_harness.net.protocols.election import MOST_HEARD, Believed, Election
+from multicast_harness.net.protocols.election import MAX_OTHER_QUERIERS, ElectedQuerier, Election
 
 OWN = IPv4Address("10.0.0.5")
 LOWER, LOWEST, HIGHER = IPv4Address("10.0.0.2"), IPv4Address("10.0.0.1"), IPv4Address("10.0.0.9")
@@ -18,14 +18,14 @@ STOPPED = Cause(kind=CauseKind.QUERIER_STOPPED)
 def election(*, zero_wins: bool = False, own: IPv4Address | None = OWN) -> Election:
     made = Election(interval_s=255.0, zero_address_wins=zero_wins)
     if own is not None:
-        made.stand(own, STARTED)
+        made.enter(own, STARTED)
     return made
 
 
 def test_it_starts_as_the_querier():
     """RFC 2236 section 3: all routers start up as a querier."""
     made = election()
-    assert made.won and made.believed == Believed(address=OWN, port="")
+    assert made.won and made.elected == ElectedQuerier(address=OWN, port="")
 
 
 @pytest.mark.parametrize(
@@ -44,21 +44,21 @@ def test_it_starts_as_the_querier():
 )
 def test_who_wins(own, heard, zero_wins, won):
     made = election(zero_wins=zero_wins, own=own)
-    made.hear(heard, "p1", 0.0)
+    made.receive_query(heard, "p1", 0.0)
     assert made.won is won
 
 
 def test_addresses_are_compared_as_numbers_not_as_text():
     made = election(own=IPv4Address("10.0.0.10"))
-    made.hear(IPv4Address("10.0.0.9"), "p1", 0.0)
+    made.receive_query(IPv4Address("10.0.0.9"), "p1", 0.0)
     assert not made.won
 
 
 def test_the_other_querier_is_believed_until_it_is_silent_for_its_interval():
     """RFC 9776 section 8.5: 255 s."""
     made = election()
-    made.hear(LOWER, "p1", 0.0)
-    made.hear(LOWER, "p1", 100.0)
+    made.receive_query(LOWER, "p1", 0.0)
+    made.receive_query(LOWER, "p1", 100.0)
     assert made.next_deadline() == 355.0
     assert made.expire(354.9) == []
     gone, own = made.expire(355.0)
@@ -68,39 +68,39 @@ def test_the_other_querier_is_believed_until_it_is_silent_for_its_interval():
 
 def test_a_query_that_changes_nothing_makes_no_effect():
     made = election()
-    assert len(made.hear(LOWER, "p1", 0.0)) == 2
-    assert made.hear(LOWER, "p1", 1.0) == []
-    assert made.hear(HIGHER, "p2", 2.0) == []
+    assert len(made.receive_query(LOWER, "p1", 0.0)) == 2
+    assert made.receive_query(LOWER, "p1", 1.0) == []
+    assert made.receive_query(HIGHER, "p2", 2.0) == []
 
 
 def test_when_the_lowest_falls_silent_the_next_lower_one_is_known_at_once():
     """RFC 2236 section 7: any query from a lower address keeps a non-querier silent."""
     made = election()
-    made.hear(LOWEST, "p1", 0.0)
-    made.hear(LOWER, "p2", 200.0)
-    assert made.believed == Believed(address=LOWEST, port="p1")
+    made.receive_query(LOWEST, "p1", 0.0)
+    made.receive_query(LOWER, "p2", 200.0)
+    assert made.elected == ElectedQuerier(address=LOWEST, port="p1")
     made.expire(255.0)
-    assert made.believed == Believed(address=LOWER, port="p2") and not made.won
+    assert made.elected == ElectedQuerier(address=LOWER, port="p2") and not made.won
 
 
 def test_an_onlooker_believes_in_the_lowest():
     made = election(own=None)
-    made.hear(HIGHER, "p1", 0.0)
-    made.hear(LOWER, "p2", 1.0)
-    made.hear(HIGHER, "p1", 2.0)
-    assert made.believed == Believed(address=LOWER, port="p2")
+    made.receive_query(HIGHER, "p1", 0.0)
+    made.receive_query(LOWER, "p2", 1.0)
+    made.receive_query(HIGHER, "p1", 2.0)
+    assert made.elected == ElectedQuerier(address=LOWER, port="p2")
 
 
 def test_withdrawing_leaves_the_better_rival():
     made = election()
-    made.hear(HIGHER, "p1", 0.0)
+    made.receive_query(HIGHER, "p1", 0.0)
     gone, come = made.withdraw(STOPPED)
     assert (gone.address, come.address, come.port) == (OWN, HIGHER, "p1")
 
 
 def test_an_interval_of_zero_never_ends():
     made = Election(interval_s=0.0, zero_address_wins=False)
-    made.hear(LOWER, "p1", 0.0)
+    made.receive_query(LOWER, "p1", 0.0)
     assert made.next_deadline() is None
 
 
@@ -109,9 +109,9 @@ def test_forged_addresses_are_bounded_and_the_lowest_is_never_lost(numbers):
     """RFC 9776 section 9: queries can be forged."""
     made = election(own=None)
     for number in numbers:
-        made.hear(IPv4Address(number), "p1", 0.0)
-    assert len(made._other_queriers) <= MOST_HEARD
-    believed = None if made.believed is None else int(made.believed.address)
+        made.receive_query(IPv4Address(number), "p1", 0.0)
+    assert len(made._other_queriers) <= MAX_OTHER_QUERIERS
+    believed = None if made.elected is None else int(made.elected.address)
     assert believed == min(numbers, default=None)
 
 
@@ -120,14 +120,14 @@ def test_changes_tell_the_whole_story(heard, zero_wins):
     """Whoever replays the changes always knows the querier."""
     made = Election(interval_s=255.0, zero_address_wins=zero_wins)
     now, known = 0.0, []
-    effects = made.stand(IPv4Address(5), STARTED)
+    effects = made.enter(IPv4Address(5), STARTED)
     for address, wait in heard:
         now += wait
-        effects += made.expire(now) + made.hear(IPv4Address(address), "p1", now)
+        effects += made.expire(now) + made.receive_query(IPv4Address(address), "p1", now)
     for change in effects:
         if change.present:
             known.append((change.address, change.port))
         else:
             known.remove((change.address, change.port))
-    assert made.believed is not None
-    assert known == [(made.believed.address, made.believed.port)]
+    assert made.elected is not None
+    assert known == [(made.elected.address, made.elected.port)]

@@ -28,7 +28,7 @@ def test_one_that_yields_to_nobody_goes_on_asking_at_its_interval():
     machine = router(yields=False)
     machine.start(0.0)
     assert changes(machine.receive("eth0", asked_by(LOWER), 1.0)) == []
-    assert machine.acting and machine.querier_address == SWITCH
+    assert machine.is_active and machine.querier_address == SWITCH
     asked = []
     while (at := machine.next_deadline()) is not None and at <= 300.0:
         if "query" in said(machine.tick(at)):
@@ -70,7 +70,7 @@ def test_a_querier_does_not_yield_to_what_it_takes_for_forged(
     for one in (machine, plain):
         one.start(0.0)
         one.receive("eth0", ignored, 1.0)
-    assert machine.acting and not plain.acting
+    assert machine.is_active and not plain.is_active
     machine.receive("eth0", heeded, 2.0)
     assert machine.querier_address == LOWER
 

@@ -7,7 +7,7 @@ from ipaddress import IPv4Address, ip_address
 
 import pytest
 from host_bench import GROUP, OTHER, OTHER_GROUP, OTHER_MAC, OWN, OWN_MAC, HostBench, record
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, MessageSeen, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, MessageSeen, SourceFilter
 from multicast_harness.net.protocols.host import MembershipHost
 from multicast_harness.net.protocols.host_config import HostConfig, IgnoredQuery
 from multicast_harness.net.wire import igmp
@@ -201,8 +201,8 @@ def test_a_general_query_is_answered_with_all_groups_in_one_report():
         (only(FilterMode.INCLUDE, A, B), (A, C), (RecordType.IS_IN, ("10.0.0.1",))),
         (only(FilterMode.INCLUDE, A), (C,), None),
         (only(FilterMode.EXCLUDE, A), (A, C), (RecordType.IS_IN, ("10.0.0.3",))),
-        (EVERY_SOURCE, (A,), (RecordType.IS_IN, ("10.0.0.1",))),
-        (EVERY_SOURCE, (), (RecordType.IS_EX, ())),
+        (ANY_SOURCE, (A,), (RecordType.IS_IN, ("10.0.0.1",))),
+        (ANY_SOURCE, (), (RecordType.IS_EX, ())),
     ],
 )
 def test_sources_that_were_asked_for(wanted, queried, answer):
@@ -271,7 +271,7 @@ def test_a_version_1_query_names_no_response_time():
 def test_its_own_frames_and_damage_are_nothing():
     bench = HostBench(version=2)
     bench.join()
-    bench.hear(Report(version=2, group=GROUP), OWN, OWN_MAC)
+    bench.receive_parsed(Report(version=2, group=GROUP), OWN, OWN_MAC)
     frame = bytearray(igmp.igmp_frame(Query(), source_mac=OTHER_MAC, source=OTHER))
     frame[-1] ^= 0xFF
     assert bench.host.receive(bytes(frame), 0.0) == []
@@ -312,7 +312,7 @@ def test_an_interface_that_comes_up_reports_everything_anew():
         Report(version=2, group=GROUP),
         Report(version=2, group=OTHER_GROUP),
     ]
-    assert bench.host.memberships() == ((GROUP, EVERY_SOURCE), (OTHER_GROUP, EVERY_SOURCE))
+    assert bench.host.memberships() == ((GROUP, ANY_SOURCE), (OTHER_GROUP, ANY_SOURCE))
 
 
 # --- faults ---------------------------------------------------------------------------------------------
@@ -380,11 +380,11 @@ def test_it_may_answer_too_late():
 def test_it_may_be_strict(ignored, source, frame, unseen):
     bench = HostBench(version=2, robustness=1, prefix_length=16, ignores=(ignored,))
     bench.join()
-    bench.hear(Query(), IPv4Address(source), **frame)
+    bench.receive_parsed(Query(), IPv4Address(source), **frame)
     assert (bench.wait(10) == []) is unseen
     lenient = HostBench(version=2, robustness=1, prefix_length=16)
     lenient.join()
-    lenient.hear(Query(), IPv4Address(source), **frame)
+    lenient.receive_parsed(Query(), IPv4Address(source), **frame)
     assert len(lenient.wait(10)) == 1
 
 
@@ -421,7 +421,7 @@ def test_linux_is_silenced_by_a_report_without_records_when_asked_for_the_group(
     bench.join()
     bench.wait(10)
     bench.query(version=3, group=GROUP, max_response_s=10.0)
-    bench.hear(Report(version=2, group=GROUP))
+    bench.receive_parsed(Report(version=2, group=GROUP))
     assert len(bench.wait(20)) == answers
 
 
@@ -431,7 +431,7 @@ def test_a_linux_host_of_version_1_is_silenced_by_reports_of_version_2(linux, an
     bench.join()
     bench.wait(10)
     bench.query(version=1)
-    bench.hear(Report(version=2, group=GROUP))
+    bench.receive_parsed(Report(version=2, group=GROUP))
     assert len(bench.wait(20)) == answers
 
 

@@ -7,7 +7,7 @@ from random import Random
 import pytest
 from host_bench import GROUP, OTHER, OTHER_GROUP, OTHER_MAC, ROUTER, ROUTER_MAC, HostBench
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, Send, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, Send, SourceFilter
 from multicast_harness.net.wire.membership import Message, Query, Report
 
 ONE_SOURCE = SourceFilter(mode=FilterMode.INCLUDE, sources=(OTHER,))
@@ -49,7 +49,7 @@ class Short(Long):
 
     def take(self, frame: bytes) -> None:
         read = Dialect.IGMP.parse(frame)
-        if self.host.hear_again(read, self.now) is None:
+        if self.host.receive_repeated_query(read, self.now) is None:
             self.host.hear(read, self.now)
         else:
             self.again += 1
@@ -58,7 +58,7 @@ class Short(Long):
         end = self.now + seconds
         while (due_s := self.host.next_answer_s) <= end:
             self.now = due_s
-            frame = self.host.answer_again(due_s)
+            frame = self.host.answer_repeated_query(due_s)
             self.keep(self.host.tick(due_s) if frame is None else [Send(port="eth0", frame=frame)])
         self.now = end
 
@@ -74,7 +74,7 @@ def a_query(chance: Random) -> Query:
 def an_event(chance: Random):
     """Something that can be done to a host on a bench, as a function of the bench."""
     group, seconds = chance.choice((GROUP, OTHER_GROUP)), chance.uniform(0, 400)
-    sources, query = chance.choice((EVERY_SOURCE, ONE_SOURCE)), a_query(chance)
+    sources, query = chance.choice((ANY_SOURCE, ONE_SOURCE)), a_query(chance)
     report = Report(version=chance.randint(1, 2), group=group)
     return chance.choice(
         (

@@ -7,21 +7,21 @@ from listener_frames import ROUTER_MAC, datagram, leave, query, records, report
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.listening import formatting
 from multicast_harness.net.protocols.listening.events import (
-    DamagedHeard,
-    DataBegan,
-    Left,
-    NobodyAsks,
+    GroupLeft,
+    GroupReported,
+    MalformedReceived,
+    MembershipExpired,
     QuerierChanged,
-    QueryHeard,
-    RanOut,
-    Reported,
-    RouterHeard,
+    QuerierTimedOut,
+    QueryReceived,
+    RouterSeen,
+    StreamStarted,
 )
 from multicast_harness.net.protocols.listening.limits import (
-    MOST_HOSTS,
-    MOST_NETWORKS,
-    MOST_QUERIERS,
-    MOST_STREAMS,
+    MAX_HOSTS,
+    MAX_NETWORKS,
+    MAX_QUERIERS,
+    MAX_STREAMS,
 )
 from multicast_harness.net.protocols.listening.listener import Listener
 from multicast_harness.net.wire import pim
@@ -36,7 +36,7 @@ def listener(**settings):
 
 def heard(machine, *frames, here=False):
     """Feed (moment, frame) pairs; return all events."""
-    return [event for at_s, frame in frames for event in machine.hear(frame, at_s, here=here)]
+    return [event for at_s, frame in frames for event in machine.receive(frame, at_s, here=here)]
 
 
 def kinds(events):
@@ -53,14 +53,14 @@ def said(machine, now):
 def test_a_querier_that_asks_as_shipped():
     machine = listener()
     events = heard(machine, (3.1, query()), (128.1, query()))
-    assert kinds(events) == [QueryHeard, QuerierChanged, QueryHeard]
+    assert kinds(events) == [QueryReceived, QuerierChanged, QueryReceived]
     assert (events[0].source, events[0].mac, events[0].query.max_response_s) == (
         ip_address("10.0.0.254"),
         ROUTER_MAC,
         10.0,
     )
     summary = machine.summary(130)
-    assert summary.heard_a_querier
+    assert summary.saw_querier
     (querier,) = summary.networks[0].queriers
     assert (querier.general, querier.moments_s, querier.every_s, querier.wins) == (
         2,
@@ -74,7 +74,7 @@ def test_a_querier_that_asks_as_shipped():
 def test_nobody_asks():
     machine = listener()
     summary = machine.summary(130)
-    assert not summary.heard_a_querier
+    assert not summary.saw_querier
     assert said(machine, 130).splitlines()[1] == "IGMP: no querier seen for 130 s"
 
 
@@ -96,7 +96,7 @@ def test_silence_is_told_at_its_moment_and_when_it_ends():
     heard(machine, (3, query()))
     assert machine.next_deadline() == 258.0  # 2 x 125 s + 10 s / 2 (RFC 9776 section 8.5)
     events = heard(machine, (400, query()))
-    assert kinds(events) == [NobodyAsks, QuerierChanged, QueryHeard, QuerierChanged]
+    assert kinds(events) == [QuerierTimedOut, QuerierChanged, QueryReceived, QuerierChanged]
     assert (events[0].at_s, events[0].for_s, events[0].last_s) == (258.0, 255.0, 3.0)
     assert events[2].silence_s == 397.0
     assert "first general query in 397 s" in formatting.event_line(events[2])
@@ -162,7 +162,7 @@ def test_queries_for_single_groups_are_not_general_ones():
     machine = listener()
     (event, change) = heard(machine, (1, query(group=str(G), max_response_s=1.0)))
     assert (event.query.group, change.after) == (G, ip_address("10.0.0.254"))
-    assert not machine.summary(2).heard_a_querier
+    assert not machine.summary(2).saw_querier
     assert "sent only group-specific queries" in said(machine, 130)
 
 
@@ -196,7 +196,7 @@ def test_a_query_of_mld_that_no_host_heeds_is_no_querier():
     machine = Listener(protocols=(Dialect.MLD,))
     (event,) = heard(machine, (1, query("2001:db8::1", version=1)))
     assert not event.heeded
-    assert not machine.summary(130).heard_a_querier
+    assert not machine.summary(130).saw_querier
     assert "MLD: no querier seen for 130 s" in said(machine, 130)
 
 
@@ -234,8 +234,8 @@ def test_reports_renewals_and_leaves():
         (4, leave("10.0.0.1", str(G))),
         (5, report("10.0.0.1", str(G), version=1, router_alert=False)),
     )
-    assert kinds(events) == [Reported, Reported, Left, Reported]
-    assert [event.again for event in events if isinstance(event, Reported)] == [False, True, False]
+    assert kinds(events) == [GroupReported, GroupReported, GroupLeft, GroupReported]
+    assert [event.again for event in events if isinstance(event, GroupReported)] == [False, True, False]
     (group,) = machine.summary(6).groups
     assert [(host.reports, host.version, host.left_s) for host in group.hosts] == [(3, 1, None)]
 
@@ -249,8 +249,8 @@ def test_records_with_sources():
         (2, records(host, ("BLOCK", "232.1.1.1", "10.0.0.8"))),
         (3, records(host, ("BLOCK", "232.1.1.1", "10.0.0.9"), ("TO_IN", str(G)))),
     )
-    assert kinds(events) == [Reported, Reported, Reported, Left, Left]
-    assert [event.sources for event in events if isinstance(event, Reported)] == [
+    assert kinds(events) == [GroupReported, GroupReported, GroupReported, GroupLeft, GroupLeft]
+    assert [event.sources for event in events if isinstance(event, GroupReported)] == [
         (ip_address("10.0.0.8"), ip_address("10.0.0.9")),
         None,
         (ip_address("10.0.0.9"),),
@@ -264,7 +264,7 @@ def test_a_membership_that_nobody_renews_runs_out():
     machine = listener()
     heard(machine, (3, report("10.0.0.1", str(G))))
     events = machine.tick(300)
-    (event,) = [event for event in events if isinstance(event, RanOut)]
+    (event,) = [event for event in events if isinstance(event, MembershipExpired)]
     assert (event.at_s, event.for_s, event.asked) == (263.0, 260.0, False)  # RFC 9776 section 8.4
     assert formatting.event_line(event).endswith(
         "the membership of 239.192.1.1 aged out: no report for 260 s (last report from 10.0.0.1 at 3.0 s), "
@@ -276,15 +276,15 @@ def test_a_membership_that_nobody_renews_runs_out():
 def test_another_hosts_report_renews_the_group():
     machine = listener()
     heard(machine, (3, report("10.0.0.1", str(G))), (200, query()), (205, report("10.0.0.2", str(G))))
-    assert RanOut not in kinds(machine.tick(460))
-    (event,) = [event for event in machine.tick(500) if isinstance(event, RanOut)]
+    assert MembershipExpired not in kinds(machine.tick(460))
+    (event,) = [event for event in machine.tick(500) if isinstance(event, MembershipExpired)]
     assert (event.host, event.asked) == (ip_address("10.0.0.2"), False)
 
 
 def test_a_membership_that_ran_out_although_somebody_asked():
     machine = listener()
     heard(machine, (3, report("10.0.0.1", str(G))), (100, query()), (225, query()))
-    (event,) = [event for event in machine.tick(264) if isinstance(event, RanOut)]
+    (event,) = [event for event in machine.tick(264) if isinstance(event, MembershipExpired)]
     assert event.asked
     assert formatting.event_line(event).endswith("although there was a query")
 
@@ -366,7 +366,7 @@ def test_own_memberships_that_were_not_refreshed():
 def test_a_group_joined_meanwhile_was_asked_for():
     machine = listener(own=[])
     heard(machine, (1, datagram("10.0.0.5", str(G))))
-    machine.set_own([G])
+    machine.add_own_groups([G])
     assert machine.summary(2).flooded == ()
 
 
@@ -376,7 +376,7 @@ def test_data_of_ipv6_and_of_other_protocols_than_udp():
         machine, (1, datagram("fe80::5", "ff15::1")), (2, datagram("10.0.0.5", str(G), protocol=132))
     )
     assert [(str(event.group), event.port) for event in events] == [("ff15::1", 5405), (str(G), None)]
-    assert kinds(events) == [DataBegan, DataBegan]
+    assert kinds(events) == [StreamStarted, StreamStarted]
 
 
 # --- routers, damage, narrowing ---------------------------------------------------------------------------
@@ -387,7 +387,7 @@ def test_pim_routers_say_hello_and_goodbye():
     hello = pim.hello_frame(pim.Hello(source=ip_address("10.0.0.254")), source_mac=ROUTER_MAC)
     bye = pim.hello_frame(pim.Hello(source=ip_address("10.0.0.254"), hold_time_s=0), source_mac=ROUTER_MAC)
     events = heard(machine, (1, hello), (31, hello), (32, bye))
-    assert kinds(events) == [RouterHeard, RouterHeard]
+    assert kinds(events) == [RouterSeen, RouterSeen]
     assert formatting.event_line(events[1]).endswith(
         "from router 10.0.0.254: hold time 0 s (the router is shutting down)"
     )
@@ -399,7 +399,7 @@ def test_damaged_messages_are_counted_by_what_is_wrong():
     broken = bytearray(query())
     broken[-1] ^= 0xFF
     events = heard(machine, (1, bytes(broken)), (2, bytes(broken)))
-    assert kinds(events) == [DamagedHeard]
+    assert kinds(events) == [MalformedReceived]
     assert "2 frames: invalid IGMP checksum" in said(machine, 3)
 
 
@@ -424,14 +424,14 @@ def test_narrowed_to_a_group():
 
 def test_what_is_not_kept_is_said():
     machine = listener(own=[])
-    for number in range(MOST_STREAMS + 5):
-        machine.hear(datagram(f"10.{number >> 8 & 255}.{number & 255}.9", str(G)), 1.0)
-    for number in range(MOST_HOSTS + 3):
-        machine.hear(report(f"10.{number >> 8}.{number & 255}.7", str(G)), 2.0)
-    for number in range(MOST_QUERIERS + 2):
-        machine.hear(query(f"10.9.9.{number + 1}"), 3.0)
+    for number in range(MAX_STREAMS + 5):
+        machine.receive(datagram(f"10.{number >> 8 & 255}.{number & 255}.9", str(G)), 1.0)
+    for number in range(MAX_HOSTS + 3):
+        machine.receive(report(f"10.{number >> 8}.{number & 255}.7", str(G)), 2.0)
+    for number in range(MAX_QUERIERS + 2):
+        machine.receive(query(f"10.9.9.{number + 1}"), 3.0)
     summary = machine.summary(4)
-    assert (len(summary.streams), len(summary.groups[0].hosts)) == (MOST_STREAMS, MOST_HOSTS)
+    assert (len(summary.streams), len(summary.groups[0].hosts)) == (MAX_STREAMS, MAX_HOSTS)
     assert [(one.count, one.what) for one in summary.lacking] == [
         (2, "with queries ignored because the limit on tracked queriers was reached"),
         (3, "with reports ignored because the limit on tracked groups or hosts was reached"),
@@ -442,9 +442,9 @@ def test_what_is_not_kept_is_said():
 
 def test_more_vlans_than_are_kept():
     machine = listener()
-    heard(machine, *((1, query(vlan=vlan)) for vlan in range(1, MOST_NETWORKS + 4)))
+    heard(machine, *((1, query(vlan=vlan)) for vlan in range(1, MAX_NETWORKS + 4)))
     summary = machine.summary(2)
-    assert len(summary.networks) == MOST_NETWORKS
+    assert len(summary.networks) == MAX_NETWORKS
     assert (summary.lacking[0].count, summary.lacking[0].what) == (
         4,
         "ignored because the limit on tracked VLANs was reached",

@@ -53,13 +53,13 @@ def frames(draw):
 @given(st.lists(st.tuples(st.floats(-10, 1000), frames(), st.booleans()), max_size=20), st.floats(0, 2000))
 def test_any_frames_give_words_and_data(story, end_s):
     machine = Listener(own=[])
-    events = [event for at_s, frame, here in story for event in machine.hear(frame, at_s, here=here)]
+    events = [event for at_s, frame, here in story for event in machine.receive(frame, at_s, here=here)]
     events += machine.tick(end_s)
     summary = machine.summary(end_s)
     assert summary.listened_s >= end_s
     assert all("\n" not in formatting.event_line(event) for event in events)
     assert all(len(line) < 4000 and "\n" not in line for line in formatting.summary_lines(summary, "eth0"))
-    for thing in (*map(data.of_event, events), data.of_summary(summary)):
+    for thing in (*map(data.event_to_data, events), data.summary_to_data(summary)):
         assert json.loads(json.dumps(thing, allow_nan=False)) == thing
     moments = [event.at_s for event in events]
     assert all(0 <= moment <= summary.listened_s for moment in moments)
@@ -70,7 +70,7 @@ def test_any_frames_give_words_and_data(story, end_s):
 @given(st.lists(st.sampled_from(GOOD), max_size=12))
 def test_events_come_in_the_order_of_their_moments(chosen):
     machine = Listener(own=[])
-    events = [event for turn, frame in enumerate(chosen) for event in machine.hear(frame, 200.0 * turn)]
+    events = [event for turn, frame in enumerate(chosen) for event in machine.receive(frame, 200.0 * turn)]
     moments = [event.at_s for event in events]
     assert moments == sorted(moments)
 
@@ -88,13 +88,13 @@ def summary_of(name):
         for captured in pcap.read(file):
             began_s = captured.time_s if began_s is None else began_s
             last_s = max(last_s, captured.time_s - began_s)
-            machine.hear(captured.frame, last_s)
+            machine.receive(captured.frame, last_s)
     return machine.summary(last_s)
 
 
 def test_a_capture_of_omping_on_three_nodes():
     summary = summary_of("omping-3-nodes.pcap")
-    assert not summary.heard_a_querier
+    assert not summary.saw_querier
     group = next(group for group in summary.groups if str(group.group) == "232.43.211.234")
     assert {str(host.address) for host in group.hosts} == {"10.77.0.1", "10.77.0.2", "10.77.0.3"}
     assert {host.version for host in group.hosts} == {3}

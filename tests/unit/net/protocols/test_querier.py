@@ -57,16 +57,16 @@ def test_a_lower_address_silences_it_and_it_takes_over_after_255_s():
     machine.start(0.0)
     lost = machine.receive_query(LOWER, 10.0)
     assert [change.address for change in changes(lost)] == [SWITCH, LOWER]
-    assert not machine.acting and machine.querier_address == LOWER
+    assert not machine.is_active and machine.querier_address == LOWER
     assert asked_at(machine, 600.0) == [265.0, 390.0, 515.0]
-    assert machine.acting
+    assert machine.is_active
 
 
 def test_a_higher_address_does_not():
     machine = router()
     machine.start(0.0)
     assert machine.receive_query(HIGHER, 1.0) == []
-    assert machine.acting
+    assert machine.is_active
 
 
 def test_zero_wins_only_by_the_knob():
@@ -75,7 +75,7 @@ def test_zero_wins_only_by_the_knob():
         machine = router(zero_address_wins=zero_wins)
         machine.start(0.0)
         machine.receive_query(IPv4Address(0), 1.0)
-        assert machine.acting is not zero_wins
+        assert machine.is_active is not zero_wins
 
 
 def test_stop_is_silence_and_start_begins_with_startup_queries_again():
@@ -160,7 +160,7 @@ def test_version_1_has_no_group_query():
 def test_a_start_delay_is_a_time_to_listen():
     """Cisco SG300 and Dell Force10 wait before they ask; a stop in that time is silence for good."""
     machine = router(start_delay_s=60.0)
-    assert machine.start(0.0) == [] and machine.next_deadline() == 60.0 and not machine.acting
+    assert machine.start(0.0) == [] and machine.next_deadline() == 60.0 and not machine.is_active
     assert said(machine.tick(60.0)) == ["query"] and machine.next_deadline() == 91.25
     machine.stop(70.0)
     machine.start(100.0)

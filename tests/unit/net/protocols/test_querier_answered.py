@@ -34,14 +34,14 @@ def test_both_ways_lead_to_the_same(story, version, starts):
         frame = Dialect.IGMP.frame(message, source_mac=HOST_MAC, source=source)
         read = Dialect.IGMP.parse(frame)
         said = [one for one in routers[0].receive("eth0", frame, now) if not _heard(one)]
-        short = routers[1].answered(read, "eth0")
+        short = routers[1].receive_confirmation(read, "eth0")
         again = [] if short else [one for one in routers[1].receive("eth0", frame, now) if not _heard(one)]
         assert said == again
         assert not (short and said)
         now += wait_s
         assert routers[0].tick(now) == routers[1].tick(now)
         assert routers[0].next_deadline() == routers[1].next_deadline()
-        assert routers[0].follows_up == routers[1].follows_up
+        assert routers[0].has_pending_queries == routers[1].has_pending_queries
 
 
 def _heard(effect) -> bool:

@@ -29,7 +29,7 @@ def of(dialect: Dialect, *shapes: tuple[RecordType, int]) -> tuple[GroupRecord, 
 
 def shapes_at(mtu: int, *shapes: tuple[RecordType, int], dialect: Dialect = Dialect.IGMP) -> list[list[int]]:
     """How many sources the records of each report have."""
-    found = reports(of(dialect, *shapes), mtu - dialect.before_records)
+    found = reports(of(dialect, *shapes), mtu - dialect.report_header_bytes)
     return [[len(record.sources) for record in report] for report in found]
 
 
@@ -65,9 +65,9 @@ def test_every_report_fits_and_every_source_is_told(
     dialect: Dialect, shapes: list[tuple[RecordType, int]], spare: int
 ) -> None:
     records = of(dialect, *shapes)
-    mtu = dialect.before_records + 40 + spare
+    mtu = dialect.report_header_bytes + 40 + spare
     told: dict[tuple[RecordType, object], list[object]] = defaultdict(list)
-    for part in reports(records, mtu - dialect.before_records):
+    for part in reports(records, mtu - dialect.report_header_bytes):
         frame = dialect.frame(RecordReport(records=part), source_mac=bytes(6), source=FIRST_SOURCE[dialect])
         assert len(frame) - ETHERNET <= mtu
         for record in part:

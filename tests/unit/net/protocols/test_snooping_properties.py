@@ -8,7 +8,7 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.analysis.observations.causes import cause_of, sentence
+from multicast_harness.analysis.observations.causes import format_cause, parse_cause
 from multicast_harness.net.protocols.causes import NO_CAUSE
 from multicast_harness.net.protocols.effects import ForwardingMode, Send, Table
 from multicast_harness.net.protocols.snooping import SnoopingSwitch
@@ -35,14 +35,14 @@ class DataPlane:
             table = self.tables[change.table]
             assert table.get(key) != (change.filter if change.present else None), f"no change: {change}"
             assert change.present or key in table
-            assert cause_of(sentence(change.cause)) == change.cause != NO_CAUSE
+            assert parse_cause(format_cause(change.cause)) == change.cause != NO_CAUSE
             if change.present:
                 table[key] = change.filter
             else:
                 del table[key]
         for effect in effects:
             if isinstance(effect, ForwardingMode):
-                assert cause_of(sentence(effect.cause)) == effect.cause != NO_CAUSE
+                assert parse_cause(format_cause(effect.cause)) == effect.cause != NO_CAUSE
                 self.mode = effect
 
     @property

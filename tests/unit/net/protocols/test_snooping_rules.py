@@ -6,7 +6,7 @@ from ipaddress import IPv4Address
 import pytest
 from multicast_harness.net.protocols.causes import Cause, CauseKind
 from multicast_harness.net.protocols.effects import MessageSeen, Table
-from multicast_harness.net.protocols.router_ports import MOST_NEIGHBOURS
+from multicast_harness.net.protocols.router_ports import MAX_NEIGHBOURS
 from multicast_harness.net.protocols.snooping_config import (
     FloodUntil,
     GroupLimit,
@@ -309,7 +309,7 @@ def test_hellos_are_neither_learnt_nor_relayed_where_not_wanted(settings):
 
 def test_forged_hellos_do_not_eat_memory():
     bench = Bench(learn_router_from_pim=True)
-    for number in range(MOST_NEIGHBOURS):
+    for number in range(MAX_NEIGHBOURS):
         bench.hello("p2", 105, IPv4Address(number + 1))
     bench.hello("p3", 105)
     assert bench.switch.router_ports() == ("p2",)

@@ -5,7 +5,7 @@ from ipaddress import IPv4Address
 
 import pytest
 from multicast_harness.net.protocols.causes import Cause, CauseKind
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter, Table
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Table
 from multicast_harness.net.wire import membership
 from multicast_harness.net.wire.membership import RecordType
 from switch_bench import GROUP, OTHER_GROUP, Bench, changes, host, querier, record, said, sent
@@ -23,11 +23,11 @@ def test_a_member_of_one_source_is_told_with_its_filter_and_told_again_when_it_c
     assert [change.filter for change in first + second + third] == [
         SourceFilter(mode=FilterMode.INCLUDE, sources=(ADDRESS_A,)),
         SourceFilter(mode=FilterMode.INCLUDE, sources=(ADDRESS_A, ADDRESS_B)),
-        EVERY_SOURCE,
+        ANY_SOURCE,
     ]
     reported = Cause(kind=CauseKind.REPORT, address=str(host("p1")))
     assert all(change.present and change.cause == reported for change in first + second)
-    assert bench.switch.filters() == (((GROUP, "p1"), EVERY_SOURCE),)
+    assert bench.switch.filters() == (((GROUP, "p1"), ANY_SOURCE),)
     assert bench.switch.filter_of(GROUP, "p2") is None
 
 
@@ -203,7 +203,7 @@ def test_sources_are_forgotten_when_they_are_kept_no_longer():
     bench = Bench(source_filtering=True)
     bench.records("p1", RecordType.ALLOW, A)
     effects = bench.switch.reconfigure(replace(bench.switch.config, source_filtering=False), 10.0)
-    assert [change.filter for change in changes(effects, Table.MEMBER)] == [EVERY_SOURCE]
+    assert [change.filter for change in changes(effects, Table.MEMBER)] == [ANY_SOURCE]
     bench.wait(260)
     assert bench.members() == []
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 from multicast_harness.net.protocols.snooping import SnoopingSwitch
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness.net.protocols.storm_control import PacketBudget, PortLimit
+from multicast_harness.net.protocols.storm_control import PortLimit, TokenBucket
 
 
 def passed(rate_per_s: float, comes_s: float, seconds: float) -> int:
     """How many packets pass of those that come evenly."""
-    budget = PacketBudget(PortLimit(port="p1", rate_per_s=rate_per_s), 5.0)
-    return sum(budget.takes(5.0 + number / comes_s) for number in range(round(comes_s * seconds)))
+    budget = TokenBucket(PortLimit(port="p1", rate_per_s=rate_per_s), 5.0)
+    return sum(budget.try_consume(5.0 + number / comes_s) for number in range(round(comes_s * seconds)))
 
 
 def test_what_is_slower_passes_whole() -> None:
@@ -25,8 +25,8 @@ def test_of_a_storm_the_rate_passes_and_one_burst_more() -> None:
 
 
 def test_a_quiet_port_saves_no_more_than_a_burst() -> None:
-    budget = PacketBudget(PortLimit(port="p1", rate_per_s=10), 0.0)
-    assert sum(budget.takes(1000.0) for _ in range(50)) == 10
+    budget = TokenBucket(PortLimit(port="p1", rate_per_s=10), 0.0)
+    assert sum(budget.try_consume(1000.0) for _ in range(50)) == 10
 
 
 def test_a_limit_is_of_a_port_that_is_there() -> None:

@@ -4,7 +4,7 @@ import socket
 import struct
 
 from multicast_harness.net.sockets import interfaces as module
-from multicast_harness.net.sockets.interfaces import Interface, above, interfaces
+from multicast_harness.net.sockets.interfaces import Interface, interfaces, upper_interfaces
 
 
 def attribute(kind, value):
@@ -51,12 +51,12 @@ def test_what_stands_on_an_interface():
         )
     )
     names = {one.name: one for one in every}
-    assert [one.name for one in above(names["eno1"], every)] == ["bond0", "vmbr0", "vmbr0.20"]
-    assert [one.name for one in above(names["vmbr0"], every)] == ["vmbr0.20"]
-    assert above(names["lo"], every) == ()
+    assert [one.name for one in upper_interfaces(names["eno1"], every)] == ["bond0", "vmbr0", "vmbr0.20"]
+    assert [one.name for one in upper_interfaces(names["vmbr0"], every)] == ["vmbr0.20"]
+    assert upper_interfaces(names["lo"], every) == ()
 
 
 def test_two_interfaces_on_each_other_end_the_search():
     one = module._interface(link(1, "a", kind="macvlan", lower=2, master=2))
     two = module._interface(link(2, "b", kind="macvlan", lower=1, master=1))
-    assert above(one, (one, two)) == (two,)
+    assert upper_interfaces(one, (one, two)) == (two,)

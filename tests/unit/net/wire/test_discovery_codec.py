@@ -3,13 +3,13 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire.discovery import MINIMUM_SIZE, Finding, pack, parse
+from multicast_harness.net.wire.discovery import MINIMUM_SIZE, DiscoveryMessage, pack, parse
 from multicast_harness.net.wire.malformed import Malformed
 
 
 @given(st.booleans(), st.integers(0, 2**32 - 1), st.integers(MINIMUM_SIZE, 2000))
 def test_messages_round_trip_at_any_size(is_answer, number, size):
-    message = Finding(is_answer=is_answer, number=number)
+    message = DiscoveryMessage(is_answer=is_answer, number=number)
     data = pack(message, size)
     assert len(data) == size
     assert parse(data) == message

@@ -93,7 +93,7 @@ def _slow_answer(data):
 
 
 def test_answers_begin_with_the_client_id():
-    beginning = omping.beginning_of_answers(bytes.fromhex("265b00000a4d0001"))
+    beginning = omping.answer_prefix(bytes.fromhex("265b00000a4d0001"))
     to_node1 = [data for _, data in PACKETS if data[0] == MessageType.ANSWER and data.startswith(beginning)]
     assert len(to_node1) == 9
 
@@ -169,7 +169,7 @@ def test_what_would_be_read_as_absent_is_not_written(field):
 
 # --- any bytes, any message -------------------------------------------------------------------------------
 
-_NUMBERS = st.integers(0, omping.MOST_SEQUENCE)
+_NUMBERS = st.integers(0, omping.MAX_SEQUENCE)
 _STAMPS = st.none() | st.builds(Stamp, seconds=_NUMBERS, microseconds=_NUMBERS)
 _ADDRESSES = st.ip_addresses()
 _TEXTS = st.none() | st.binary(min_size=1, max_size=40)

@@ -42,7 +42,7 @@ def test_the_header_is_what_analysers_expect():
 def test_big_endian_captures_are_read():
     head = struct.pack(">IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1)
     record = struct.pack(">IIII", 7, 250000, 3, 3) + b"abc"
-    assert list(pcap.read(io.BytesIO(head + record))) == [pcap.Captured(time_s=7.25, frame=b"abc")]
+    assert list(pcap.read(io.BytesIO(head + record))) == [pcap.PcapRecord(time_s=7.25, frame=b"abc")]
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from multicast_harness.net.wire import ethernet, ipv4, ipv6
 from multicast_harness.net.wire.ethernet import EthernetFrame
 from multicast_harness.net.wire.malformed import Malformed
-from multicast_harness.net.wire.routed import destination_and_hops, passed_on
+from multicast_harness.net.wire.routed import destination_and_hops, forwarded
 
 SENDER, ROUTER = bytes.fromhex("020000000001"), bytes.fromhex("020a00000002")
 UDP = 17
@@ -42,7 +42,7 @@ def frame4(ttl, group="239.1.2.3", tos=0, payload=b"some data"):
 )
 def test_one_is_taken_off_the_ttl_and_the_header_stays_sound(ttl, group, tos, payload):
     before = frame4(ttl, str(IPv4Address(group)), tos, payload)
-    after = ethernet.decode(passed_on(before, ROUTER))
+    after = ethernet.decode(forwarded(before, ROUTER))
     assert (after.source, after.destination) == (ROUTER, before[:6])
     packet = ipv4.decode(after.payload)  # which checks the checksum
     assert (packet.ttl, packet.payload, int(packet.destination)) == (ttl - 1, payload, group)
@@ -55,7 +55,7 @@ def test_of_ipv6_it_is_the_hop_limit():
     packet[24:40] = IPv6Address("ff15::2").packed
     frame = bytes.fromhex("333300000002") + SENDER + bytes.fromhex("86dd") + bytes(packet)
     assert destination_and_hops(frame) == (IPv6Address("ff15::2"), 64)
-    after = passed_on(frame, ROUTER)
+    after = forwarded(frame, ROUTER)
     assert destination_and_hops(after) == (IPv6Address("ff15::2"), 63)
     assert after[6:12] == ROUTER
     assert [at for at in range(12, len(frame)) if frame[at] != after[at]] == [14 + 7]
@@ -64,7 +64,7 @@ def test_of_ipv6_it_is_the_hop_limit():
 @pytest.mark.parametrize("ttl", [0, 1])
 def test_nothing_is_sent_without_a_ttl(ttl):
     with pytest.raises(ValueError, match=f"a TTL of {ttl} cannot be forwarded"):
-        passed_on(frame4(ttl), ROUTER)
+        forwarded(frame4(ttl), ROUTER)
 
 
 @pytest.mark.parametrize("frame", [b"", frame4(5)[:33], SENDER * 2 + bytes.fromhex("0806") + bytes(60)])

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness.net.wire import ethernet, ipv4, pcap, ssmping
 from multicast_harness.net.wire.malformed import Malformed
-from multicast_harness.net.wire.ssmping import MOST_SIZE, SERVER_VERSION, Echo, SsmpingRequest, Wishes
+from multicast_harness.net.wire.ssmping import MAX_SIZE, SERVER_VERSION, Echo, RequestOptions, SsmpingRequest
 
 CAPTURE = Path(__file__).parent / "captures" / "ssmping-and-asmping.pcap"
 PORT = (4321).to_bytes(2, "big")
@@ -41,7 +41,7 @@ def test_the_capture_is_what_it_is_said_to_be():
 
 @pytest.mark.parametrize("data", REQUESTS, ids=range(len(REQUESTS)))
 def test_every_captured_request_is_read_and_written_again(data):
-    seen, asked = ssmping.echo(data), ssmping.wishes(data)
+    seen, asked = ssmping.parse_reply(data), ssmping.parse_request(data)
     assert asked is not None
     assert asked.group is not None
     again = SsmpingRequest(
@@ -59,7 +59,7 @@ def test_every_captured_reply_is_ours_to_its_request():
     """ssmpingd answered each request twice, to the client and to its group, with these very bytes."""
     written = []
     for data in REQUESTS:
-        asked = ssmping.wishes(data)
+        asked = ssmping.parse_request(data)
         assert asked is not None
         assert ssmping.is_served(asked.group)
         answer = ssmping.reply(data, asked)
@@ -69,7 +69,7 @@ def test_every_captured_reply_is_ours_to_its_request():
 
 
 def test_the_captured_version_is_read():
-    versions = {ssmping.echo(data).server_version for data, _ in REPLIES}
+    versions = {ssmping.parse_reply(data).server_version for data, _ in REPLIES}
     assert versions == {None, "0.9.1 (20080418) [asm][size]"}
 
 
@@ -86,7 +86,7 @@ def test_the_group_of_ipv6_has_family_2_and_17_bytes():
     group = ip_address("ff15::4321:1234")
     data = ssmping.encode(SsmpingRequest(pid=1, sequence=2, stamp_us=3, group=group))
     assert data.endswith(b"\0\x04\0\x11\x02" + group.packed)
-    assert ssmping.wishes(data) == Wishes(group=group)
+    assert ssmping.parse_request(data) == RequestOptions(group=group)
 
 
 @pytest.mark.parametrize(
@@ -120,15 +120,15 @@ SIZE = bytes.fromhex("00070002") + (500).to_bytes(2, "big")
 @pytest.mark.parametrize(
     ("rest", "expected"),
     [
-        (b"", Wishes()),
-        (GROUP + VERSION + SIZE, Wishes(group=ip_address("224.0.2.234"))),
-        (VERSION + SIZE, Wishes(wants_version=True, size=500)),
-        (VERSION + bytes.fromhex("0007000101") + GROUP, Wishes(wants_version=True)),
-        (bytes.fromhex("000700020000") + GROUP, Wishes(group=ip_address("224.0.2.234"))),
-        (VERSION + bytes.fromhex("0004000402e00002"), Wishes(wants_version=True)),
-        (VERSION + bytes.fromhex("00040000"), Wishes(wants_version=True)),
-        (VERSION + SIZE[:-1], Wishes(wants_version=True)),
-        (b"\0\x04\xff\xff" + GROUP, Wishes()),
+        (b"", RequestOptions()),
+        (GROUP + VERSION + SIZE, RequestOptions(group=ip_address("224.0.2.234"))),
+        (VERSION + SIZE, RequestOptions(wants_version=True, size=500)),
+        (VERSION + bytes.fromhex("0007000101") + GROUP, RequestOptions(wants_version=True)),
+        (bytes.fromhex("000700020000") + GROUP, RequestOptions(group=ip_address("224.0.2.234"))),
+        (VERSION + bytes.fromhex("0004000402e00002"), RequestOptions(wants_version=True)),
+        (VERSION + bytes.fromhex("00040000"), RequestOptions(wants_version=True)),
+        (VERSION + SIZE[:-1], RequestOptions(wants_version=True)),
+        (b"\0\x04\xff\xff" + GROUP, RequestOptions()),
     ],
     ids=[
         "nothing",
@@ -143,25 +143,25 @@ SIZE = bytes.fromhex("00070002") + (500).to_bytes(2, "big")
     ],
 )
 def test_what_stands_before_the_damage_counts(rest, expected):
-    assert ssmping.wishes(HEAD + rest) == expected
+    assert ssmping.parse_request(HEAD + rest) == expected
 
 
 @pytest.mark.parametrize("data", [b"", b"A", b"I", HEAD.replace(b"Q", b"A", 1)])
 def test_what_is_no_request_is_none(data):
-    assert ssmping.wishes(data) is None
+    assert ssmping.parse_request(data) is None
 
 
 def test_a_size_without_room_for_padding_pads_nothing():
     request = HEAD + GROUP
     for size in (1, 38, 41):
-        assert len(ssmping.reply(request, Wishes(size=size))) == 38
-    assert ssmping.reply(request, Wishes(size=42)).endswith(b"\0\x08\0\0")
-    assert len(ssmping.reply(request, Wishes(size=MOST_SIZE))) == MOST_SIZE
+        assert len(ssmping.reply(request, RequestOptions(size=size))) == 38
+    assert ssmping.reply(request, RequestOptions(size=42)).endswith(b"\0\x08\0\0")
+    assert len(ssmping.reply(request, RequestOptions(size=MAX_SIZE))) == MAX_SIZE
 
 
 def test_a_reply_that_was_cut_is_read_up_to_there():
-    whole = ssmping.reply(HEAD + GROUP, Wishes(wants_version=True, size=1400))
-    assert ssmping.echo(whole[:1024]) == Echo(
+    whole = ssmping.reply(HEAD + GROUP, RequestOptions(wants_version=True, size=1400))
+    assert ssmping.parse_reply(whole[:1024]) == Echo(
         pid=7, sequence=1, stamp_us=0, server_version=SERVER_VERSION.decode()
     )
 
@@ -169,12 +169,12 @@ def test_a_reply_that_was_cut_is_read_up_to_there():
 @pytest.mark.parametrize("missing", [1, 9, 17])
 def test_a_reply_without_what_the_client_sent_is_malformed(missing):
     with pytest.raises(Malformed, match="lacks the client's"):
-        ssmping.echo(HEAD[:missing])
+        ssmping.parse_reply(HEAD[:missing])
 
 
 def test_a_version_cannot_write_on_the_terminal():
     data = HEAD + b"\0\x06\0\x0a" + b"\x1b[2Jx\xff\0gone"[:10]
-    assert ssmping.echo(data).server_version == "?[2Jx?"
+    assert ssmping.parse_reply(data).server_version == "?[2Jx?"
 
 
 # --- fuzz -------------------------------------------------------------------------------------------------
@@ -188,16 +188,16 @@ requests = st.builds(
     stamp_us=st.integers(0, 2**32 * 10**6 - 1),
     group=groups,
     wants_version=st.booleans(),
-    size=st.none() | st.integers(1, MOST_SIZE),
+    size=st.none() | st.integers(1, MAX_SIZE),
 )
 
 
 @given(requests)
 def test_any_request_comes_back(request):
     data = ssmping.encode(request)
-    seen = ssmping.echo(data)
+    seen = ssmping.parse_reply(data)
     assert (seen.pid, seen.sequence, seen.stamp_us) == (request.pid, request.sequence, request.stamp_us)
-    assert ssmping.wishes(data) == Wishes(
+    assert ssmping.parse_request(data) == RequestOptions(
         group=request.group, wants_version=request.wants_version, size=request.size
     )
 
@@ -208,17 +208,17 @@ def test_damage_raises_nothing_but_malformed(request, data):
     for at in data.draw(st.lists(st.integers(1, len(message) - 1), max_size=4)):
         message[at] = data.draw(st.integers(0, 255))
     cut = bytes(message[: data.draw(st.integers(1, len(message)))])
-    asked = ssmping.wishes(cut)
+    asked = ssmping.parse_request(cut)
     assert asked is not None
     answer = ssmping.reply(cut, asked)
     assert len(answer) == asked.reply_bytes(len(cut))
     assert answer[1 : len(cut)] == cut[1:]
     with suppress(Malformed):
-        ssmping.echo(answer)
+        ssmping.parse_reply(answer)
 
 
 @given(st.binary(max_size=80))
 def test_any_bytes_are_read_or_refused(data):
-    ssmping.wishes(data)
+    ssmping.parse_request(data)
     with suppress(Malformed):
-        ssmping.echo(data)
+        ssmping.parse_reply(data)

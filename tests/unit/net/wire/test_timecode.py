@@ -35,7 +35,7 @@ def test_every_code_is_that_of_its_own_units(code):
 
 @given(st.sampled_from((SHORT, LONG)), st.data())
 def test_rounding_never_shortens_and_takes_the_next_code(code, data):
-    units = data.draw(st.integers(1, code.longest))
+    units = data.draw(st.integers(1, code.max_value))
     octets = code.encode(units)
     assert code.decode(octets - 1) < units <= code.decode(octets)
 

@@ -51,7 +51,7 @@ def test_queries_from_a_device_are_those_of_its_addresses(tmp_path: Path) -> Non
     assert (found.hosts, found.from_s, found.until_s) == (("n1", "n2"), 20.0, 100.0)
     assert (found.count, found.version, found.dialect) == ((2, UNBOUNDED), 2, Dialect.IGMP)
     assert found.addresses == tuple(plan.switch(name).address for name in ("sw1.10", "sw1.20"))
-    assert plan.asked_hosts == {"n1", "n2"}
+    assert plan.query_recording_hosts == {"n1", "n2"}
 
 
 def test_queries_of_mld_have_link_local_sources(tmp_path: Path) -> None:

@@ -9,7 +9,7 @@ from multicast_harness.engine.runner import plan_file
 from multicast_harness.errors import ScenarioError
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.serialize.text import describe
-from multicast_harness.plan.settings.firewall import as_typed, read_rules
+from multicast_harness.plan.settings.firewall import read_rules, replace_typographic_characters
 
 MULTICAST = "-A INPUT -m addrtype --dst-type MULTICAST -j ACCEPT"
 PORTS = "-A INPUT -p udp -m state --state NEW -m multiport --dports 5404,5405 -j ACCEPT"
@@ -141,18 +141,18 @@ def test_words_that_resemble_modprobe_are_none(rule):
     ],
 )
 def test_typographic_signs_become_what_was_meant_with_a_note(written, meant):
-    typed, notes = as_typed(written)
+    typed, notes = replace_typographic_characters(written)
     assert typed == meant
     assert notes
 
 
 @pytest.mark.parametrize("text", [MULTICAST, PORTS, "--comment 'grün'", SAVED])
 def test_what_a_keyboard_types_stays_without_a_note(text):
-    assert as_typed(text) == (text, ())
+    assert replace_typographic_characters(text) == (text, ())
 
 
 def test_the_note_names_the_sign_and_what_it_is_taken_for():
-    _, notes = as_typed("-m multiport –dports 5404,5405")
+    _, notes = replace_typographic_characters("-m multiport –dports 5404,5405")
     assert notes == ('"–dports" contains a typographic dash (U+2013); it is interpreted as "--dports"',)
 
 

@@ -15,7 +15,7 @@ from multicast_harness.net.protocols.snooping_config import HeaderCheck
 from multicast_harness.net.wire import igmp, mld, pim
 from multicast_harness.net.wire.membership import Query
 from multicast_harness.plan.build import build_all
-from multicast_harness.plan.settings.hosts import LearningChance, groups_in, learning
+from multicast_harness.plan.settings.hosts import LearningCertainty, count_initial_groups, learning_certainty
 from multicast_harness.plan.types.model import ActionKind, Plan, PlanSwitch
 from multicast_harness.scenario.profiles import DataPlane
 
@@ -46,46 +46,46 @@ def with_settings(switch: PlanSwitch, dialect: Dialect, **settings: Any) -> Plan
 @pytest.mark.parametrize(
     ("node", "settings", "expected"),
     [
-        ("igmp_version: 2", {}, LearningChance.CERTAIN),
-        ("host: {}", {}, LearningChance.CERTAIN),
-        ("host: {answers_queries: off}", {}, LearningChance.CERTAIN),
-        ("host: {reports: off}", {}, LearningChance.NEVER),
-        ("host: {reports: off}", {"snooping": False}, LearningChance.CERTAIN),
-        ("host: {router_alert: off}", {}, LearningChance.CERTAIN),
-        ("host: {router_alert: off}", {"checks": (HeaderCheck.ROUTER_ALERT,)}, LearningChance.NEVER),
-        ("host: {ttl: 64}", {"checks": (HeaderCheck.ROUTER_ALERT,)}, LearningChance.CERTAIN),
-        ("host: {ttl: 64}", {"checks": (HeaderCheck.HOPS,)}, LearningChance.NEVER),
-        ("host: {}", {"checks": tuple(HeaderCheck)}, LearningChance.CERTAIN),
-        ("host: {reports_to: 224.0.0.2}", {"checks": (HeaderCheck.DESTINATION,)}, LearningChance.NEVER),
-        ("host: {reports_to: 224.0.0.2}", {}, LearningChance.CERTAIN),
-        (FIREWALL, {}, LearningChance.POSSIBLE),
-        (FIREWALL, {"snooping": False}, LearningChance.CERTAIN),
-        ("igmp_version: 2", {"most_groups": 1}, LearningChance.POSSIBLE),
-        ("igmp_version: 2", {"most_groups_per_port": 1}, LearningChance.POSSIBLE),
-        ("igmp_version: 2", {"most_groups": 2}, LearningChance.CERTAIN),
-        ("igmp_version: 2", {"any_source_in_ssm": False}, LearningChance.CERTAIN),
+        ("igmp_version: 2", {}, LearningCertainty.CERTAIN),
+        ("host: {}", {}, LearningCertainty.CERTAIN),
+        ("host: {answers_queries: off}", {}, LearningCertainty.CERTAIN),
+        ("host: {reports: off}", {}, LearningCertainty.NEVER),
+        ("host: {reports: off}", {"snooping": False}, LearningCertainty.CERTAIN),
+        ("host: {router_alert: off}", {}, LearningCertainty.CERTAIN),
+        ("host: {router_alert: off}", {"checks": (HeaderCheck.ROUTER_ALERT,)}, LearningCertainty.NEVER),
+        ("host: {ttl: 64}", {"checks": (HeaderCheck.ROUTER_ALERT,)}, LearningCertainty.CERTAIN),
+        ("host: {ttl: 64}", {"checks": (HeaderCheck.HOPS,)}, LearningCertainty.NEVER),
+        ("host: {}", {"checks": tuple(HeaderCheck)}, LearningCertainty.CERTAIN),
+        ("host: {reports_to: 224.0.0.2}", {"checks": (HeaderCheck.DESTINATION,)}, LearningCertainty.NEVER),
+        ("host: {reports_to: 224.0.0.2}", {}, LearningCertainty.CERTAIN),
+        (FIREWALL, {}, LearningCertainty.POSSIBLE),
+        (FIREWALL, {"snooping": False}, LearningCertainty.CERTAIN),
+        ("igmp_version: 2", {"most_groups": 1}, LearningCertainty.POSSIBLE),
+        ("igmp_version: 2", {"most_groups_per_port": 1}, LearningCertainty.POSSIBLE),
+        ("igmp_version: 2", {"most_groups": 2}, LearningCertainty.CERTAIN),
+        ("igmp_version: 2", {"any_source_in_ssm": False}, LearningCertainty.CERTAIN),
     ],
 )
 def test_what_a_switch_learns_of_a_membership(tmp_path, node, settings, expected):
     plan = planned(tmp_path, node)
     switch = with_settings(plan.switches[0], Dialect.IGMP, **settings)
-    assert learning(switch, plan.host("n"), plan.streams[0], groups=2) is expected
+    assert learning_certainty(switch, plan.host("n"), plan.streams[0], groups=2) is expected
 
 
 @pytest.mark.parametrize(
     ("node", "settings", "expected"),
     [
-        ("host: {reports_to: 'ff02::2'}", {"checks": (HeaderCheck.DESTINATION,)}, LearningChance.NEVER),
-        ("host: {reports_to: 224.0.0.2}", {"checks": (HeaderCheck.DESTINATION,)}, LearningChance.CERTAIN),
-        ("host: {router_alert: off}", {"checks": (HeaderCheck.ROUTER_ALERT,)}, LearningChance.NEVER),
-        ("host: {reports: off}", {}, LearningChance.NEVER),
-        ("host: {reports: off}", {"snooping": False}, LearningChance.CERTAIN),
+        ("host: {reports_to: 'ff02::2'}", {"checks": (HeaderCheck.DESTINATION,)}, LearningCertainty.NEVER),
+        ("host: {reports_to: 224.0.0.2}", {"checks": (HeaderCheck.DESTINATION,)}, LearningCertainty.CERTAIN),
+        ("host: {router_alert: off}", {"checks": (HeaderCheck.ROUTER_ALERT,)}, LearningCertainty.NEVER),
+        ("host: {reports: off}", {}, LearningCertainty.NEVER),
+        ("host: {reports: off}", {"snooping": False}, LearningCertainty.CERTAIN),
     ],
 )
 def test_what_a_switch_learns_of_a_membership_by_mld(tmp_path, node, settings, expected):
     plan = planned(tmp_path, node, group="ff15::1")
     switch = with_settings(plan.switches[0], Dialect.MLD, **{"snooping": True, **settings})
-    assert learning(switch, plan.host("n"), plan.streams[0], groups=1) is expected
+    assert learning_certainty(switch, plan.host("n"), plan.streams[0], groups=1) is expected
 
 
 @pytest.mark.parametrize(
@@ -112,22 +112,24 @@ def test_joins_without_a_source_in_the_range_for_sources(tmp_path):
     switch = with_settings(plan.switches[0], Dialect.IGMP, any_source_in_ssm=False)
     stream = plan.streams[0]
     specific = replace(stream, source_specific=True)
-    assert learning(switch, plan.host("n"), stream, groups=1) is LearningChance.NEVER
+    assert learning_certainty(switch, plan.host("n"), stream, groups=1) is LearningCertainty.NEVER
     # One that follows an older querier names no sources.
-    assert learning(switch, plan.host("n"), specific, groups=1) is LearningChance.POSSIBLE
-    assert learning(plan.switches[0], plan.host("n"), specific, groups=1) is LearningChance.CERTAIN
-    assert groups_in(plan) == 1
+    assert learning_certainty(switch, plan.host("n"), specific, groups=1) is LearningCertainty.POSSIBLE
+    assert (
+        learning_certainty(plan.switches[0], plan.host("n"), specific, groups=1) is LearningCertainty.CERTAIN
+    )
+    assert count_initial_groups(plan) == 1
 
 
 def test_a_source_specific_join_of_oneself_alone_is_none(tmp_path):
     plan = planned(tmp_path, "igmp_version: 3", group="232.1.1.1")
     alone = replace(plan.streams[0], source_specific=True, senders=("n",))
-    assert learning(plan.switches[0], plan.host("n"), alone, groups=1) is LearningChance.NEVER
-    assert learning(plan.switches[0], plan.host("a"), alone, groups=1) is LearningChance.CERTAIN
+    assert learning_certainty(plan.switches[0], plan.host("n"), alone, groups=1) is LearningCertainty.NEVER
+    assert learning_certainty(plan.switches[0], plan.host("a"), alone, groups=1) is LearningCertainty.CERTAIN
 
 
 @pytest.mark.parametrize(
-    ("senders", "expected"), [(32, LearningChance.CERTAIN), (33, LearningChance.POSSIBLE)]
+    ("senders", "expected"), [(32, LearningCertainty.CERTAIN), (33, LearningCertainty.POSSIBLE)]
 )
 def test_a_kernels_bridge_has_room_for_so_many_sources(tmp_path, senders, expected):
     plan = planned(tmp_path, "igmp_version: 3", group="232.1.1.1")
@@ -135,9 +137,11 @@ def test_a_kernels_bridge_has_room_for_so_many_sources(tmp_path, senders, expect
     names = tuple(f"s{number}" for number in range(senders))
     specific = replace(plan.streams[0], source_specific=True, senders=names)
     anybody = replace(specific, source_specific=False)
-    assert learning(bridge, plan.host("n"), specific, groups=1) is expected
-    assert learning(bridge, plan.host("n"), anybody, groups=1) is LearningChance.CERTAIN
-    assert learning(plan.switches[0], plan.host("n"), specific, groups=1) is LearningChance.CERTAIN
+    assert learning_certainty(bridge, plan.host("n"), specific, groups=1) is expected
+    assert learning_certainty(bridge, plan.host("n"), anybody, groups=1) is LearningCertainty.CERTAIN
+    assert (
+        learning_certainty(plan.switches[0], plan.host("n"), specific, groups=1) is LearningCertainty.CERTAIN
+    )
 
 
 @pytest.mark.parametrize("golden", [GOLDEN, GOLDEN6], ids=["IGMP", "MLD"])

@@ -54,7 +54,7 @@ def times(querier: QuerierConfig | None) -> Times:
 def of_switch(folder: Path, profile: str, querier: str, rest: str = "") -> Times:
     switch = planned(folder, f"{{profile: {profile}, snooping: on, querier: {querier}{rest}}}").switch("sw1")
     behaviour = switch.behaviour[Dialect.IGMP]
-    found = times(behaviour.standing_querier())
+    found = times(behaviour.effective_querier())
     assert behaviour.other_querier_interval_s == found[2]
     return found
 
@@ -89,8 +89,8 @@ def test_a_count_set_for_the_switch_stays(tmp_path: Path) -> None:
 def test_mld_follows_its_own_settings_alone(tmp_path: Path) -> None:
     mld = "mld: {snooping: on, querier: {query_interval: 40s, robustness: 3}}"
     switch = planned(tmp_path, f"{{profile: class-c, querier: on, {mld}}}", group="ff15::1").switch("sw1")
-    assert times(switch.behaviour[Dialect.MLD].standing_querier()) == (10, 3, 125, 3)
-    assert times(switch.behaviour[Dialect.IGMP].standing_querier()) == (31.25, 2, 255, 2)
+    assert times(switch.behaviour[Dialect.MLD].effective_querier()) == (10, 3, 125, 3)
+    assert times(switch.behaviour[Dialect.IGMP].effective_querier()) == (31.25, 2, 255, 2)
 
 
 def test_what_was_set_once_stays_when_others_change_later(tmp_path: Path) -> None:
@@ -102,7 +102,7 @@ def test_what_was_set_once_stays_when_others_change_later(tmp_path: Path) -> Non
         tmp_path, "{profile: class-c, querier: {other_querier_interval: 300s}}", steps=steps, group="ff15::1"
     )
     found = [action.behaviour[Dialect.IGMP] for action in plan.actions]
-    assert [times(one.standing_querier()) for one in found] == [
+    assert [times(one.effective_querier()) for one in found] == [
         (10, 2, 300, 2),
         (10, 3, 300, 3),
     ]

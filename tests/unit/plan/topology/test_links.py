@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.network.relay_limits import FRAMES_A_SECOND, refusals
+from multicast_harness.engine.netns.network.relay_limits import MAX_FRAMES_PER_SECOND, refusals
 from multicast_harness.errors import ScenarioError
 from multicast_harness.plan.build import build
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
@@ -126,5 +126,5 @@ def test_more_frames_than_the_relay_passes_are_refused(tmp_path: Path) -> None:
     steps = "{at: 1s, impair: {between: [sw1, sw2], duplicate: 1%}}"
     assert list(refusals(planned(tmp_path, steps, rate="1000/s"))) == []
     (told,) = refusals(planned(tmp_path, steps, rate="1000/s", speed=3))
-    assert f"a lab can relay at most {FRAMES_A_SECOND:,}" in told
+    assert f"a lab can relay at most {MAX_FRAMES_PER_SECOND:,}" in told
     assert list(refusals(planned(tmp_path, "", rate="1000/s", speed=3))) == []

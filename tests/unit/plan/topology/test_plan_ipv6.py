@@ -130,7 +130,7 @@ def test_a_linux_bridge_does_with_ipv6_what_it_is_told_for_ipv4(tmp_path: Path) 
     plan = planned(tmp_path, bridge="querier: {query_interval: 60s}, fast_leave: on", rest=rest)
     mld = plan.switch("vmbr0").behaviour[Dialect.MLD]
     assert mld.fast_leave
-    querier = mld.standing_querier()
+    querier = mld.effective_querier()
     assert querier is not None
     assert (querier.query_interval_s, querier.version) == (60, 1)
     assert querier.address == IPv6Address("fe80::5c:ff:fe00:2")
@@ -142,8 +142,8 @@ def test_a_linux_bridge_does_with_ipv6_what_it_is_told_for_ipv4(tmp_path: Path) 
 def test_a_bridge_without_a_link_local_address_has_no_mld_querier(tmp_path: Path) -> None:
     plan = planned(tmp_path, bridge='querier: on, mld: {querier: {address: "::"}}')
     switch = plan.switch("vmbr0")
-    assert switch.behaviour[Dialect.IGMP].standing_querier() is not None
-    assert switch.behaviour[Dialect.MLD].standing_querier() is None
+    assert switch.behaviour[Dialect.IGMP].effective_querier() is not None
+    assert switch.behaviour[Dialect.MLD].effective_querier() is None
 
 
 def test_the_queriers_of_a_switch_start_and_stop_one_by_one(tmp_path: Path) -> None:

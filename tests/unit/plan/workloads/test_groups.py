@@ -9,7 +9,7 @@ import pytest
 from multicast_harness.errors import ScenarioError
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.types.model import ActionKind, ExpectDelivery, Plan
-from multicast_harness.scenario.groups import MOST_GROUPS, parse_groups
+from multicast_harness.scenario.groups import MAX_GROUPS, parse_groups
 
 SCENARIO = """\
 scenario: several groups
@@ -55,7 +55,7 @@ def test_ranges_count_over_octets_and_in_both_families() -> None:
     found = parse_groups("239.1.0.255 \u2013 239.1.1.1")
     assert found == tuple(map(IPv4Address, ("239.1.0.255", "239.1.1.0", "239.1.1.1")))
     assert parse_groups("ff15::f-ff15::10") == (IPv6Address("ff15::f"), IPv6Address("ff15::10"))
-    assert len(parse_groups("239.1.1.0-239.1.1.255")) == MOST_GROUPS
+    assert len(parse_groups("239.1.1.0-239.1.1.255")) == MAX_GROUPS
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ import pytest
 from multicast_harness.errors import ScenarioError
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.plan.workloads.shared_sockets import together
+from multicast_harness.plan.workloads.shared_sockets import find_socket_sharing_streams
 
 FILE = """\
 scenario: a limit
@@ -38,7 +38,7 @@ def test_groups_of_one_stream_share_and_others_do_not(tmp_path: Path) -> None:
     plan = planned(tmp_path)
     numbers = frozenset(stream.number for stream in plan.streams if stream.name == "channels")
     assert len(numbers) == 3
-    assert together(plan.streams) == dict.fromkeys(numbers, numbers)
+    assert find_socket_sharing_streams(plan.streams) == dict.fromkeys(numbers, numbers)
     assert [host.most_memberships for host in plan.hosts] == [0, 0, 20]
 
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from factory import GROUP, before, everything, nothing, plan, run, subject, traffic, where
-from multicast_harness.analysis.observations.causes import cause_of
-from multicast_harness.analysis.observations.model import Igmp, Impaired, Mode, TableLine
+from multicast_harness.analysis.observations.causes import parse_cause
+from multicast_harness.analysis.observations.model import HostDisturbance, Igmp, Mode, TableUpdate
 from multicast_harness.analysis.verdicts.judge import judge
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types.by_protocol import ByProtocol
@@ -54,9 +54,9 @@ def lost(sender, receiver, n):
 
 
 EVENTS = [
-    Mode(at_s=0.0, switch="sw1", snooping=True, unregistered="router-ports", cause=cause_of("configured")),
-    TableLine(at_s=0.0, switch="sw1", table="member", present=True, port="p2", group=str(GROUP)),
-    TableLine(at_s=0.0, switch="sw1", table="member", present=True, port="p3", group=str(GROUP)),
+    Mode(at_s=0.0, switch="sw1", snooping=True, unregistered="router-ports", cause=parse_cause("configured")),
+    TableUpdate(at_s=0.0, switch="sw1", table="member", present=True, port="p2", group=str(GROUP)),
+    TableUpdate(at_s=0.0, switch="sw1", table="member", present=True, port="p3", group=str(GROUP)),
     Igmp(at_s=20.1, switch="sw1", port="p5", what="query", source="10.9.0.9"),
 ]
 
@@ -78,13 +78,13 @@ def tables_report():
         groups=((GROUP, ()),),
         router_ports=ByProtocol({Dialect.IGMP: ()}),
     )
-    cause = cause_of("aged out: no report for the membership interval")
+    cause = parse_cause("aged out: no report for the membership interval")
     aged = replace(EVENTS[1], at_s=26.0, present=False, cause=cause)
     return report(PLAN, run(PLAN, EVENTS, [aged]), (expectation,))
 
 
 def inconclusive_report():
-    records = run(PLAN, [Impaired(at_s=11.0, what="backlog", count=12)], traffic(PLAN, before(5)))
+    records = run(PLAN, [HostDisturbance(at_s=11.0, what="backlog", count=12)], traffic(PLAN, before(5)))
     return report(
         PLAN,
         records,

@@ -8,8 +8,8 @@ from multicast_harness.analysis.verdicts.model import Reception, Status
 from multicast_harness.engine.runner.predict import predict
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.reporting.timeline.builder import tell
-from multicast_harness.reporting.timeline.model import EventKind, LaneKind, Story
+from multicast_harness.reporting.timeline.builder import build_timeline
+from multicast_harness.reporting.timeline.model import EventKind, LaneKind, RunTimeline
 
 NOBODY_ASKS = """\
 scenario: Nobody asks
@@ -30,13 +30,13 @@ variants:
 """
 
 
-def told(folder: Path, text: str, variant: str) -> Story:
+def told(folder: Path, text: str, variant: str) -> RunTimeline:
     file = folder / "told.scenario.yaml"
     file.write_text(text)
     plan: Plan = next(plan for plan in build_all(file) if plan.variant == variant)
     prediction = predict(plan)
     assert prediction.outcome.error is None
-    return tell(plan, prediction.records, prediction.outcome.verdicts)
+    return build_timeline(plan, prediction.records, prediction.outcome.verdicts)
 
 
 def test_members_that_are_forgotten_are_the_answer(tmp_path: Path) -> None:

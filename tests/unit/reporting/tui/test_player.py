@@ -2,13 +2,13 @@
 
 from dataclasses import replace
 
-from multicast_harness.reporting.timeline.model import Event, EventKind, Story
-from multicast_harness.reporting.tui.keyboard import Key, keys_in
+from multicast_harness.reporting.timeline.model import Event, EventKind, RunTimeline
+from multicast_harness.reporting.tui.keyboard import Key, parse_keys
 from multicast_harness.reporting.tui.lines import Lines
 from multicast_harness.reporting.tui.watch import Player, pace_for
 
 LOST = Event(at_s=40.0, lane="n1", kind=EventKind.LOST, text="no longer hears totem")
-STORY = Story(
+STORY = RunTimeline(
     title="t", variant="v", role="", backend="model", kernel="", speed=1.0, seed=1, duration_s=100.0,
     status=None, answer="", lanes=(), events=(LOST,), left_out=0, known=(), pairs=(), verdicts=(), wrong=None,
     remarks=(),
@@ -31,7 +31,7 @@ def test_keys_jump() -> None:
 
 
 def test_keys_of_other_terminals_and_those_without_a_meaning() -> None:
-    assert keys_in("\x1bOCx\x1b[D q") == (Key.ON, Key.BACK, Key.PAUSE, Key.QUIT)
+    assert parse_keys("\x1bOCx\x1b[D q") == (Key.ON, Key.BACK, Key.PAUSE, Key.QUIT)
 
 
 def test_a_run_is_played_in_half_a_minute() -> None:

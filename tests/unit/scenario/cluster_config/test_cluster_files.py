@@ -8,7 +8,7 @@ import pytest
 from multicast_harness.errors import ScenarioError
 from multicast_harness.net.protocols.totem.group import group_of
 from multicast_harness.scenario.cluster_config.model import Program, Transport
-from multicast_harness.scenario.cluster_config.read import MOST_BYTES, read, read_file
+from multicast_harness.scenario.cluster_config.read import MAX_BYTES, read, read_file
 
 FILE = Path("corosync.conf")
 COROSYNC = """\
@@ -184,7 +184,7 @@ def test_mistakes_in_xml(text, said):
 def test_too_long_a_file_is_refused_at_once():
     assert (
         "the file is larger than 1,000,000 bytes, which is too large for a cluster configuration"
-        in wrong(" " * (MOST_BYTES + 1))[0]
+        in wrong(" " * (MAX_BYTES + 1))[0]
     )
 
 

@@ -50,9 +50,9 @@ def test_a_file_says_what_differs_and_has_the_rest_from_its_base(tmp_path: Path)
 
 def test_what_is_inherited_is_marked_with_the_profile_that_says_it(tmp_path: Path) -> None:
     lab = loaded(tmp_path, LAB)
-    assert lab.source_of("membership_interval").standing == "verified"
-    assert lab.source_of("querier").standing == "inherited from juniper-ex"
-    assert lab.source_of("lookup").standing == "inherited from rfc-4541"
+    assert lab.source_of("membership_interval").verification_status == "verified"
+    assert lab.source_of("querier").verification_status == "inherited from juniper-ex"
+    assert lab.source_of("lookup").verification_status == "inherited from rfc-4541"
     assert (lab.unverified(), len(lab.inherited())) == ((), 34)
     assert lab.doubts() == lab.inherited()
     assert lab.bases() == {"juniper-ex": 11, "rfc-4541": 23}
@@ -78,7 +78,7 @@ def test_a_file_inherits_from_another_file_beside_it(tmp_path: Path) -> None:
     written(tmp_path, "older", LAB.replace("name: lab", "name: older"))
     newer = loaded(tmp_path, "name: lab\ninherits: ./older.profile.yaml\n")
     assert newer.membership_interval_s == 600
-    assert newer.source_of("membership_interval").standing == "inherited from older"
+    assert newer.source_of("membership_interval").verification_status == "inherited from older"
 
 
 def test_a_heir_of_a_genuine_switch_is_emulated(tmp_path: Path) -> None:

@@ -100,7 +100,7 @@ def test_text(seconds: float, shown: str) -> None:
     ],
 )
 def test_what_something_took(seconds: float, shown: str) -> None:
-    assert duration.taken(seconds) == shown
+    assert duration.format_elapsed(seconds) == shown
 
 
 @given(st.text() | st.integers() | st.floats())

@@ -5,9 +5,9 @@ import textwrap
 import pytest
 from multicast_harness.plan.build import build
 from multicast_harness.scenario.loader import load
-from multicast_harness.workflows.emit.hosts import lines_between
-from multicast_harness.workflows.fix.candidates import moves
-from multicast_harness.workflows.fix.search import changed
+from multicast_harness.workflows.emit.hosts import commands_between
+from multicast_harness.workflows.fix.candidates import candidate_changes
+from multicast_harness.workflows.fix.search import apply_changes
 
 NETWORK = """\
     scenario: much that can be changed
@@ -41,8 +41,8 @@ def lines(tmp_path_factory):
     path.write_text(textwrap.dedent(NETWORK), encoding="utf-8")
     (variant,) = load(path).variants
     found = {}
-    for move in moves(variant, build(variant)):
-        parts = lines_between(variant.scenario, changed(variant, (move,)).scenario)
+    for move in candidate_changes(variant, build(variant)):
+        parts = commands_between(variant.scenario, apply_changes(variant, (move,)).scenario)
         found[move.text] = {
             part.device: [(step.lines, step.undo) for step in part.steps.steps] for part in parts
         }
@@ -94,8 +94,8 @@ def test_an_address_that_the_switch_has_already_is_not_set_again(tmp_path):
     (variant,) = load(path).variants
     (move,) = (
         candidate
-        for candidate in moves(variant, build(variant))
+        for candidate in candidate_changes(variant, build(variant))
         if candidate.text == "enable a querier on sw1 in VLAN 44"
     )
-    (part,) = lines_between(variant.scenario, changed(variant, (move,)).scenario)
+    (part,) = commands_between(variant.scenario, apply_changes(variant, (move,)).scenario)
     assert [step.lines for step in part.steps.steps] == [("set protocols igmp interface vlan.44",)]

@@ -4,15 +4,15 @@ from ipaddress import IPv4Network
 
 import pytest
 from multicast_harness.ingest.configs.read import PLATFORMS, read
-from multicast_harness.ingest.draft.switch_settings import of_vlan
+from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.scenario.profiles import load
 from multicast_harness.scenario.profiles import names as profiles
 from multicast_harness.scenario.switches import Switch
 from multicast_harness.workflows.emit import data
 from multicast_harness.workflows.emit.model import Kind
 from multicast_harness.workflows.emit.settings import settings_of
-from multicast_harness.workflows.emit.steps import steps_between, words
-from multicast_harness.workflows.emit.substitution import Filling, places
+from multicast_harness.workflows.emit.steps import describe_setting, steps_between
+from multicast_harness.workflows.emit.substitution import TemplateValues, template_fields
 
 WITHOUT_LINES = {"class-a", "class-b", "class-c", "class-d", "rfc-4541", "netiron", "vmware-vss"}
 """Profiles of no platform, of one whose lines nobody has read, and of a switch that has no settings."""
@@ -64,7 +64,7 @@ def ways():
 
 
 def test_every_profile_of_a_platform_has_its_lines():
-    assert {name for name in profiles() if data.of_profile(name) is None} == WITHOUT_LINES
+    assert {name for name in profiles() if data.platform_for_profile(name) is None} == WITHOUT_LINES
 
 
 def test_every_way_has_a_known_source_and_every_source_is_cited():
@@ -89,10 +89,10 @@ def test_every_way_is_typed_or_clicked_and_each_of_its_places_has_a_value_or_a_w
         texts = (way.lines, way.clicks, way.undo, way.keep, way.proof, way.shows, way.watch)
         known = dict.fromkeys(FILLED, "1")
         assert all(
-            "{" not in Filling(values=known).fill(text).replace("totem {", "").replace("face {", "")
+            "{" not in TemplateValues(values=known).fill(text).replace("totem {", "").replace("face {", "")
             for text in texts
         ), platform.name
-        assert places(way.undo) <= places(way.lines + way.clicks) | {
+        assert template_fields(way.undo) <= template_fields(way.lines + way.clicks) | {
             "address",
             "version",
             "vlans",
@@ -130,7 +130,7 @@ def test_what_is_emitted_is_imported_as_it_was(name, reader):
     assert found is not None
 
     shipped = {"snooping": load(platform.profiles[0]).snooping, "querier": False}
-    again = {str(vlan): {**shipped, **of_vlan(found.device, vlan)} for vlan in (44, 45)}
+    again = {str(vlan): {**shipped, **vlan_settings(found.device, vlan)} for vlan in (44, 45)}
     read_back = settings_of(Switch.model_validate({"vlans": again}))
     at_ports = {step.what for step in made.steps if "PORT" in step.names}
     without = at_ports | {
@@ -139,7 +139,7 @@ def test_what_is_emitted_is_imported_as_it_was(name, reader):
     typed = {
         setting: value
         for setting, value in settings_of(written).items()
-        if words(setting, value) not in without
+        if describe_setting(setting, value) not in without
     }
     assert {setting: read_back.get(setting) for setting in typed} == typed, text
     assert {"snooping", "querier"} <= {setting.key for setting in typed}
@@ -182,7 +182,7 @@ def mtu_step(name, before, after):
 WITH_MTU = [
     (name, reader)
     for name, reader in READ_BACK
-    if any("mtu" in places(way.lines) for way in data.platform(name).ways(Kind.MTU))
+    if any("mtu" in template_fields(way.lines) for way in data.platform(name).ways(Kind.MTU))
 ]
 PORTS = {
     "junos": "ge-0/0/1",
@@ -200,7 +200,7 @@ def test_an_emitted_mtu_and_its_undo_are_imported_as_the_same_packet_size(name, 
     for lines, size in ((step.lines, 9000), (step.undo, 4000)):
         text = "\n".join(lines).replace("PORT", PORTS.get(reader, "Ethernet1/1"))
         device = read(text, platform=reader).device
-        assert {device.longest_packet(port) for port in device.ports.values() or [None]} == {size}, text
+        assert {device.max_packet_size(port) for port in device.ports.values() or [None]} == {size}, text
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 from multicast_harness.cli import execute
 from multicast_harness.errors import ExitCode, ScenarioError
 from multicast_harness.workflows.emit import data
-from multicast_harness.workflows.emit.rollout import bridges_off
+from multicast_harness.workflows.emit.rollout import disable_bridge_snooping
 
 SCENARIO = """\
 scenario: One switch with a querier
@@ -86,4 +86,4 @@ def test_a_malformed_file_is_named(folder, capsys, template):
 def test_a_missing_required_change_is_named(folder):
     (folder / "linux-bridge.yaml").write_text(TEMPLATE, encoding="utf-8")
     with pytest.raises(ScenarioError, match=r'linux-bridge\.yaml:1:1: the required change "snooping off"'):
-        bridges_off()
+        disable_bridge_snooping()

@@ -8,8 +8,8 @@ from multicast_harness.cli.configs.fix import command
 from multicast_harness.errors import ExitCode
 from multicast_harness.plan.build import build
 from multicast_harness.scenario.loader import load
-from multicast_harness.workflows.fix.candidates import Risk, moves
-from multicast_harness.workflows.fix.search import search
+from multicast_harness.workflows.fix.candidates import Risk, candidate_changes
+from multicast_harness.workflows.fix.search import find_fixes
 
 FORGETS = """\
     scenario: a switch that forgets
@@ -42,7 +42,7 @@ def written(tmp_path):
 
 def found(path, **options):
     (variant,) = load(path).variants
-    return search(variant, build(variant), **options)
+    return find_fixes(variant, build(variant), **options)
 
 
 def texts(result):
@@ -74,7 +74,7 @@ def test_a_search_without_time_says_that_it_is_not_complete(written):
 
 def test_a_healthy_network_has_no_move_that_it_already_has(written):
     (variant,) = load(written(("juniper-ex", "juniper-ex, querier: on"))).variants
-    assert "enable a querier on sw1" not in [move.text for move in moves(variant, build(variant))]
+    assert "enable a querier on sw1" not in [move.text for move in candidate_changes(variant, build(variant))]
 
 
 def test_the_command_prints_what_to_write(written):
@@ -107,7 +107,7 @@ def test_a_cluster_behind_a_router_needs_a_higher_ttl(written):
 def test_a_router_can_be_told_to_route_multicast(written):
     router = ("ROUTER", "{nics: {eth0: {on: sw1}, eth1: {on: sw2}}}")
     (variant,) = load(written(*BEHIND_A_ROUTER, router)).variants
-    found_moves = {move.text: move.changes for move in moves(variant, build(variant))}
+    found_moves = {move.text: move.changes for move in candidate_changes(variant, build(variant))}
     assert found_moves["enable multicast routing on r1"] == ((("network", "routers", "r1", "routes"), "on"),)
 
 
@@ -199,5 +199,5 @@ def test_a_querier_that_asks_later_than_a_switch_forgets_is_told_to_ask_more_oft
 def test_of_two_clusters_with_one_group_each_may_get_another(written):
     second = "totem: {group: 239.192.3.20, senders: n1, receivers: n1}\n  other: {group: 239.192.3.20}"
     (variant,) = load(written(("totem: {group: 239.192.3.20}", second))).variants
-    offered = [move.text for move in moves(variant, build(variant))]
+    offered = [move.text for move in candidate_changes(variant, build(variant))]
     assert "change the multicast group of other to 239.192.77.2" in offered

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness.plan.types.model import Cast, PlanStream
 from multicast_harness.workflows.platforms.outcome import (
-    SAME_S,
+    TOLERANCE_S,
     Interval,
     _intervals,
     _pair_in_words,
@@ -84,7 +84,7 @@ def test_intervals_apart_by_more_than_the_answer_time_are_told_apart():
         Interval(heard=True, from_s=0.0, until_s=200.0),
         Interval(heard=False, from_s=200.0, until_s=300.0),
     )
-    late_s = 200.0 + SAME_S + 20
+    late_s = 200.0 + TOLERANCE_S + 20
     late = (
         Interval(heard=True, from_s=0.0, until_s=late_s),
         Interval(heard=False, from_s=late_s, until_s=300.0),

@@ -3,8 +3,8 @@
 import pytest
 from multicast_harness.plan.build import build
 from multicast_harness.scenario.loader import load
-from multicast_harness.workflows.rollout.formatting import told
-from multicast_harness.workflows.rollout.transition import Precaution, ways
+from multicast_harness.workflows.rollout.formatting import format_transition
+from multicast_harness.workflows.rollout.transition import Precaution, predict_transitions
 
 NODES = """\
 scenario: a bridge at each node
@@ -32,23 +32,23 @@ def variant(tmp_path):
 
 
 def test_a_querier_of_igmpv2_cuts_members_off_and_one_of_igmpv3_does_not(variant):
-    plain, newer = ways(variant(""), build(variant("querier: on")))
+    plain, newer = predict_transitions(variant(""), build(variant("querier: on")))
     assert plain.first == ""
     assert len({gap.receiver for gap in plain.gaps}) >= 2
     assert 15 <= plain.longest_s <= 35
     assert all(gap.after_s >= 9 for gap in plain.gaps)
     assert newer.first is Precaution.VERSION_3
     assert newer.longest_s <= 1
-    first, second = told((plain, newer))
+    first, second = format_transition((plain, newer))
     assert first.startswith("while the change is applied: ")
     assert second.startswith("  configure the new querier to send IGMPv3 queries: ")
 
 
 def test_what_harms_nobody_needs_no_precaution(variant):
-    (way,) = ways(variant(""), build(variant("snooping: off")))
+    (way,) = predict_transitions(variant(""), build(variant("snooping: off")))
     assert way.gaps == ()
-    assert list(told((way,))) == ["while the change is applied: no node loses multicast"]
+    assert list(format_transition((way,))) == ["while the change is applied: no node loses multicast"]
 
 
 def test_without_new_settings_there_is_nothing_to_tell(variant):
-    assert list(told(ways(variant(""), build(variant(""))))) == []
+    assert list(format_transition(predict_transitions(variant(""), build(variant(""))))) == []

@@ -17,12 +17,12 @@ KNOWN = {"scenarios/größe.scenario.yaml::lost[netns]": 3.25, "b::fine[model]":
 @pytest.fixture
 def file(tmp_path):
     there = tmp_path / "durations.json"
-    assert durations.enter(there, KNOWN) == ""
+    assert durations.store(there, KNOWN) == ""
     return there
 
 
 def test_what_is_entered_is_read_and_later_runs_count(file):
-    assert durations.enter(file, {"b::fine[model]": 0.75}) == ""
+    assert durations.store(file, {"b::fine[model]": 0.75}) == ""
     assert durations.read(file).seconds == {**KNOWN, "b::fine[model]": 0.75}
     assert [path.name for path in file.parent.iterdir()] == [file.name]
 
@@ -38,13 +38,13 @@ def test_a_file_that_an_editor_has_saved_is_the_same(file, encoding, end):
     text = file.read_text(encoding="utf-8").replace("\n", end)
     file.write_bytes(text.encode(encoding))
     assert durations.read(file) == durations.Durations(file=file, seconds=KNOWN)
-    assert durations.enter(file, {"c": 1.0}) == ""
+    assert durations.store(file, {"c": 1.0}) == ""
     assert durations.read(file).seconds == {**KNOWN, "c": 1.0}
 
 
 def test_a_sorted_file_is_still_ours(file):
     file.write_text(json.dumps(json.loads(file.read_text("utf-8")), sort_keys=True), encoding="utf-8")
-    assert durations.enter(file, {"c": 1.0}) == ""
+    assert durations.store(file, {"c": 1.0}) == ""
 
 
 def test_a_damaged_file_is_told_and_begun_anew(file):
@@ -52,7 +52,7 @@ def test_a_damaged_file_is_told_and_begun_anew(file):
     found = durations.read(file)
     assert found.seconds == {}
     assert found.problem == f"{file} is damaged or is not a durations file"
-    assert durations.enter(file, {"c": 1.0}) == f"{found.problem}; it was replaced with a new file"
+    assert durations.store(file, {"c": 1.0}) == f"{found.problem}; it was replaced with a new file"
     assert durations.read(file).seconds == {"c": 1.0}
 
 
@@ -60,7 +60,7 @@ def test_a_damaged_file_is_told_and_begun_anew(file):
 def test_a_file_of_somebody_else_is_left_as_it_is(tmp_path, content):
     file = tmp_path / "mine.json"
     file.write_text(content, encoding="utf-8")
-    assert durations.enter(file, {"c": 1.0}) == f"{file} is not a durations file and was left unchanged"
+    assert durations.store(file, {"c": 1.0}) == f"{file} is not a durations file and was left unchanged"
     assert file.read_text(encoding="utf-8") == content
 
 
@@ -68,7 +68,7 @@ def test_an_empty_file_has_no_durations_yet(tmp_path):
     file = tmp_path / "touched.json"
     file.touch()
     assert durations.read(file).problem == ""
-    assert durations.enter(file, KNOWN) == ""
+    assert durations.store(file, KNOWN) == ""
     assert durations.read(file).seconds == KNOWN
 
 
@@ -85,24 +85,24 @@ def test_a_file_that_is_far_too_big_is_not_read(tmp_path):
     with file.open("wb") as there:
         there.truncate(1 << 40)
     assert "too large" in durations.read(file).problem
-    assert "too large" in durations.enter(file, KNOWN)
+    assert "too large" in durations.store(file, KNOWN)
 
 
 def test_what_cannot_be_written_is_a_sentence(tmp_path):
     (tmp_path / "file").touch()
-    problem = durations.enter(tmp_path / "file" / "durations.json", KNOWN)
+    problem = durations.store(tmp_path / "file" / "durations.json", KNOWN)
     assert "durations.json cannot be written, so the durations were not saved: " in problem
 
 
 def test_where_nobody_wants_durations_nothing_is_replaced():
-    assert durations.enter(Path(os.devnull), KNOWN) == ""
+    assert durations.store(Path(os.devnull), KNOWN) == ""
     assert Path(os.devnull).is_char_device()
 
 
 def test_a_link_stays_one(file):
     link = file.with_name("link.json")
     link.symlink_to(file.name)
-    assert durations.enter(link, {"c": 1.0}) == ""
+    assert durations.store(link, {"c": 1.0}) == ""
     assert link.is_symlink()
     assert durations.read(file).seconds == {**KNOWN, "c": 1.0}
 
@@ -119,8 +119,8 @@ def test_processes_that_write_at_once_lose_nothing(tmp_path):
 
 
 def test_of_too_many_the_new_and_the_longest_are_kept(tmp_path, monkeypatch):
-    monkeypatch.setattr(durations, "MOST_ENTRIES", 3)
+    monkeypatch.setattr(durations, "MAX_ENTRIES", 3)
     file = tmp_path / "durations.json"
-    durations.enter(file, {"short": 1, "long": 9, "longer": 10})
-    durations.enter(file, {"new": 0.1})
+    durations.store(file, {"short": 1, "long": 9, "longer": 10})
+    durations.store(file, {"new": 0.1})
     assert set(durations.read(file).seconds) == {"new", "long", "longer"}

@@ -8,7 +8,7 @@ from multicast_harness.errors import ExitCode
 from multicast_harness.reporting.html.grid import Result
 from multicast_harness.workflows.sharding.merge import merge
 from multicast_harness.workflows.sharding.partition import Shard
-from multicast_harness.workflows.sharding.record import Ran, Record
+from multicast_harness.workflows.sharding.record import Record, RunResult
 
 CUT = (("a", "b"), ("c",), ("d",))
 
@@ -26,7 +26,7 @@ def record(number, *ran, cut=CUT, began="1"):
 
 def ran_(name, code=ExitCode.PASSED):
     result = Result(name=name, title="", backend="model", state="passed")
-    return Ran(name=name, exit_code=code, real_s=1.0, result=result)
+    return RunResult(name=name, exit_code=code, real_s=1.0, result=result)
 
 
 def test_all_parts_are_one_result():

@@ -50,14 +50,14 @@ def test_processes_give_the_same_rows_in_the_same_order(ask: Ask, monkeypatch: p
     question = ask("seed=1..6", "switches.*.querier=on,off", "traffic.totem.start=0s,400s")
     here = list(answers(question, jobs=1))
 
-    monkeypatch.setattr(processes, "PATIENCE_S", 0.0)
+    monkeypatch.setattr(processes, "PARALLEL_AFTER_S", 0.0)
 
     assert list(answers(question, jobs=3)) == here
     assert len(here) == 24
 
 
 def test_who_stops_asking_leaves_no_process(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(processes, "PATIENCE_S", 0.0)
+    monkeypatch.setattr(processes, "PARALLEL_AFTER_S", 0.0)
     before = len(multiprocessing.active_children())
     rows = answers(ask("seed=1..50"), jobs=2)
     for _ in range(3):

@@ -79,7 +79,7 @@ def test_the_network_of_a_topology_can_be_varied(ask: Ask, with_topology: Loaded
 
 def test_an_unknown_parameter_is_told_by_the_language(ask: Ask, with_topology: LoadedVariant) -> None:
     with pytest.raises(VaryError) as raised:
-        ask("topology.noodes=4", of=with_topology).examine()
+        ask("topology.noodes=4", of=with_topology).validate()
 
     assert str(raised.value) == (
         '--vary topology.noodes=4: "noodes" is not a parameter of star; did you mean "nodes"?'
@@ -90,24 +90,26 @@ def test_every_wrong_value_is_told_with_its_option(ask: Ask) -> None:
     question = ask("switches.*.querier=on,maybe", "nodes.n.count=0,2", "duration=300")
 
     with pytest.raises(VaryError) as raised:
-        question.examine()
+        question.validate()
 
     assert raised.value.messages == (
         '--vary switches.*.querier=on,maybe: expected on, off or a mapping of settings, got "maybe"',
         '--vary nodes.n.count=0,2: "0" is out of range: it must be at least 1',
-        '--vary duration=300: "300" is not a valid duration: the unit is missing; '
-        "use 300s for seconds (other units: ms, m, h)",
+        (
+            '--vary duration=300: "300" is not a valid duration: the unit is missing; '
+            "use 300s for seconds (other units: ms, m, h)"
+        ),
     )
 
 
 def test_good_values_pass(ask: Ask) -> None:
-    ask("switches.*.querier=on,off,{version: 2}", "nodes.count=1..3").examine()
+    ask("switches.*.querier=on,off,{version: 2}", "nodes.count=1..3").validate()
 
 
 def test_what_only_a_combination_makes_wrong_is_no_wrong_value(ask: Ask) -> None:
     question = ask("traffic.totem.start=400s", "duration=300s,500s")
 
-    question.examine()
+    question.validate()
 
     short, long = question.settings()
     with pytest.raises(VaryError, match="starts at 400 s, after the end of the scenario"):

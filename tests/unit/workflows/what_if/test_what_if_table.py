@@ -9,18 +9,18 @@ from dataclasses import replace
 import pytest
 from multicast_harness.workflows.what_if.answer import answers
 from multicast_harness.workflows.what_if.question import Question
-from multicast_harness.workflows.what_if.table import Answered, as_csv, as_data, text
+from multicast_harness.workflows.what_if.table import ResultTable, as_csv, as_data, text
 
 Ask = Callable[..., Question]
 
 
 @pytest.fixture
-def answered(ask: Ask) -> Answered:
+def answered(ask: Ask) -> ResultTable:
     question = ask("switches.*.querier=on,off", "traffic.totem.start=0s,400s")
-    return Answered(question=question, rows=tuple(answers(question, jobs=1)))
+    return ResultTable(question=question, rows=tuple(answers(question, jobs=1)))
 
 
-def test_text_numbers_what_is_expected_and_has_a_line_for_each_setting(answered: Answered) -> None:
+def test_text_numbers_what_is_expected_and_has_a_line_for_each_setting(answered: ResultTable) -> None:
     lines = text(answered, colour=False).splitlines()
 
     assert lines[:3] == [
@@ -41,20 +41,20 @@ def test_text_numbers_what_is_expected_and_has_a_line_for_each_setting(answered:
     assert lines[8] == f"  these results depend on {len(answered.assumptions)} assumptions:"
 
 
-def test_what_did_not_pass_has_a_colour(answered: Answered) -> None:
+def test_what_did_not_pass_has_a_colour(answered: ResultTable) -> None:
     lines = text(answered, colour=True).splitlines()
 
     assert ["\x1b[" in line for line in lines[4:8]] == [False, True, True, True]
     assert "\x1b[" not in text(answered, colour=False)
 
 
-def test_csv_is_one_table_of_all_variants(answered: Answered) -> None:
+def test_csv_is_one_table_of_all_variants(answered: ResultTable) -> None:
     other = replace(answered.question, variant=replace(answered.question.variant, name="other"))
     fewer = tuple(
         replace(row, expectations=row.expectations[:1], cells=row.cells[:1]) for row in answered.rows
     )
 
-    rows = list(csv.reader(io.StringIO(as_csv([answered, Answered(question=other, rows=fewer)]))))
+    rows = list(csv.reader(io.StringIO(as_csv([answered, ResultTable(question=other, rows=fewer)]))))
 
     assert rows[0] == [
         "variant",
@@ -71,7 +71,7 @@ def test_csv_is_one_table_of_all_variants(answered: Answered) -> None:
     assert rows[5][4] == ""
 
 
-def test_json_has_everything_that_a_verdict_says(answered: Answered) -> None:
+def test_json_has_everything_that_a_verdict_says(answered: ResultTable) -> None:
     found = json.loads(json.dumps(as_data([answered])))
 
     assert found["vary"] == ["switches.*.querier", "traffic.totem.start"]
@@ -89,7 +89,7 @@ def test_json_has_everything_that_a_verdict_says(answered: Answered) -> None:
     assert "lost" in cell["got"]
 
 
-def test_a_long_cell_is_shortened_on_a_terminal_alone(answered: Answered) -> None:
+def test_a_long_cell_is_shortened_on_a_terminal_alone(answered: ResultTable) -> None:
     row = answered.rows[0]
     long = replace(row.cells[0], figure="x" * 100)
     table = replace(answered, rows=(replace(row, cells=(long, row.cells[1])),))

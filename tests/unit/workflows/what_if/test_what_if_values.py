@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness.scenario.source import to_data
-from multicast_harness.workflows.what_if.values import MOST_VALUES, ValuesError, read
+from multicast_harness.workflows.what_if.values import MAX_VALUES, ValuesError, read
 
 PLACE = Path("--vary a=b")
 
@@ -73,7 +73,7 @@ def test_numbers_of_a_range_are_numbers() -> None:
         ("1s..5m", "mixes units"),
         ("1s..5s/1m", "mixes units"),
         ("1..5..9", "invalid range"),
-        ("1..1000000", f"too many values; the limit is {MOST_VALUES}"),
+        ("1..1000000", f"too many values; the limit is {MAX_VALUES}"),
         ("1..6000,6001..12000", "too many values: got 12000"),
         ("[a", "] is missing"),
         ('"a', '" is missing'),

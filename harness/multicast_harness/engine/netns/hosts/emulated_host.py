@@ -21,7 +21,7 @@ from multicast_harness.errors import LabError
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.effects import Effect, Send, SourceFilter
 from multicast_harness.net.protocols.host import MembershipHost
-from multicast_harness.net.protocols.interface_state import Wants
+from multicast_harness.net.protocols.interface_state import InterfaceFilters
 from multicast_harness.net.sockets.bpf import CONTROL_FRAMES
 from multicast_harness.net.sockets.loop import Alarm, Loop
 from multicast_harness.net.sockets.packet import Tap
@@ -49,7 +49,7 @@ class EmulatedHost:
             dialect: MembershipHost(config.scaled(clock.speed), chance, port=host.interface)
             for dialect, config in host.emulated.items()
         }
-        self._wants = Wants()
+        self._wants = InterfaceFilters()
         self._alarm = Alarm(loop, self._tick)
         self._patient_until_s = 0.0
         self._waiting: deque[bytes] = deque()

@@ -13,10 +13,10 @@ from pathlib import Path
 from multicast_harness.engine.netns.hosts.router import StackSender
 from multicast_harness.engine.netns.linux.sockets import announce, index_of
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, Send, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, Send, SourceFilter
 from multicast_harness.net.protocols.host import NO_SOURCE, MembershipHost
 from multicast_harness.net.protocols.host_config import HostConfig
-from multicast_harness.net.protocols.interface_state import Wants
+from multicast_harness.net.protocols.interface_state import InterfaceFilters
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.resolve.addresses import mac_bytes
 from multicast_harness.plan.types.model import PlanHost
@@ -24,7 +24,7 @@ from multicast_harness.plan.types.model import PlanHost
 _IGMP = Path("/proc/thread-self/net/igmp")
 
 
-class ReportsAgain:
+class FailoverReporter:
     """Sends the failover reports of one bonded node. Must be created and used inside its namespace."""
 
     def __init__(self, host: PlanHost, prefix_length: int, mld_version: int) -> None:
@@ -32,8 +32,8 @@ class ReportsAgain:
         self._host = host
         self._prefix_length = prefix_length
         self._mld_version = mld_version
-        self._wants = Wants()
-        self._wanted: dict[Address, SourceFilter] = dict.fromkeys(host.own_groups, EVERY_SOURCE)
+        self._wants = InterfaceFilters()
+        self._wanted: dict[Address, SourceFilter] = dict.fromkeys(host.own_groups, ANY_SOURCE)
         self._senders = {
             dialect: StackSender(dialect, index_of(host))
             for dialect in Dialect

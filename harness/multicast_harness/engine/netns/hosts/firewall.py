@@ -10,7 +10,7 @@ import os
 import shutil
 import subprocess
 
-from multicast_harness.errors import HostError, LabError, RuleRefusedError
+from multicast_harness.errors import HostError, LabError, RuleRejectedError
 from multicast_harness.net.sockets.system_calls import memfd_create
 from multicast_harness.plan.types.model import FirewallCommand, Plan, PlanHost
 
@@ -70,7 +70,7 @@ def _run(host: str, command: FirewallCommand, lock: int) -> None:
     if done.returncode:
         stderr = " / ".join(line.strip() for line in done.stderr.splitlines() if line.strip())
         refused = f"firewall of {host}: {command} failed: {stderr or f'exit status {done.returncode}'}"
-        raise RuleRefusedError(
+        raise RuleRejectedError(
             f"{refused}; fix: correct the rule, or load the kernel module that it requires"
         )
 

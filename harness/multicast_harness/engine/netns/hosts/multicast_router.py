@@ -14,7 +14,7 @@ from contextlib import AbstractContextManager, suppress
 from itertools import islice
 
 from multicast_harness.engine.netns.links.relay import PACKET_VNET_HDR, VNET_HEADER
-from multicast_harness.net.sockets.bpf import DATA_TO_GROUPS, LARGEST_FRAME, attach, whole
+from multicast_harness.net.sockets.bpf import DATA_TO_GROUPS, MAX_FRAME, attach, without_truncation
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.sockets.packet import (
     ETH_P_ALL,
@@ -24,7 +24,7 @@ from multicast_harness.net.sockets.packet import (
     newly_dropped,
 )
 from multicast_harness.net.wire.malformed import Malformed
-from multicast_harness.net.wire.routed import destination_and_hops, passed_on
+from multicast_harness.net.wire.routed import destination_and_hops, forwarded
 from multicast_harness.plan.resolve.addresses import mac_bytes
 from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.types.routing import Routing
@@ -63,7 +63,7 @@ class MulticastRouters:
                 group, hops = destination_and_hops(frame)
                 for out in self._routing.exits(name, group, hops):
                     with suppress(OSError):  # the interface is down, or the frame exceeds its MTU
-                        self._sockets[out].send(data[:VNET_HEADER] + passed_on(frame, self._macs[out]))
+                        self._sockets[out].send(data[:VNET_HEADER] + forwarded(frame, self._macs[out]))
 
     def close(self) -> None:
         """Close every socket."""
@@ -77,7 +77,7 @@ def _open(host: PlanHost) -> socket.socket:
     sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, 0)
     for option in (PACKET_VNET_HDR, PACKET_IGNORE_OUTGOING):
         sock.setsockopt(SOL_PACKET, option, 1)
-    attach(sock, whole(DATA_TO_GROUPS))
+    attach(sock, without_truncation(DATA_TO_GROUPS))
     grow_buffer(sock)
     sock.bind((host.interface, ETH_P_ALL))
     return sock
@@ -86,7 +86,7 @@ def _open(host: PlanHost) -> socket.socket:
 def _received(sock: socket.socket) -> Iterable[bytes]:
     while True:
         try:
-            yield sock.recv(VNET_HEADER + LARGEST_FRAME)
+            yield sock.recv(VNET_HEADER + MAX_FRAME)
         except BlockingIOError:
             return
         except OSError:  # ENETDOWN is reported once when the interface goes down

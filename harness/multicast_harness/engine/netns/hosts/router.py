@@ -30,7 +30,7 @@ WIRE_RESPONSE_S = {Dialect.IGMP: 0.1, Dialect.MLD: 0.02}
 """The minimum response time in real seconds, set by the wire format (IGMP) or the hosts' kernels (MLD)."""
 
 
-def held(config: QuerierConfig) -> QuerierConfig:
+def clamp_last_member_interval(config: QuerierConfig) -> QuerierConfig:
     """Raise the last member query interval to the minimum response time that its queries can specify.
 
     A host's querier has no setting for this interval (1 s). Unlike for a switch, a speed that makes it too
@@ -53,7 +53,9 @@ class RouterQuerier:
         self._dialect = dialect
         self._loop = loop
         self._journal = LabJournal(router.name, clock, emit)
-        self._machine = Querier(held(querier.config.scaled(clock.speed)), ports=(router.interface,))
+        self._machine = Querier(
+            clamp_last_member_interval(querier.config.scaled(clock.speed)), ports=(router.interface,)
+        )
         self._tap = Tap(router.interface, CONTROL_FRAMES)
         self._interface = router.interface
         self._stack = StackSender(dialect, index_of(router)) if router.kind is PeerKind.NODE else None

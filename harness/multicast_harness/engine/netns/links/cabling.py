@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness.engine.netns.links.wiring import UNDER_A_BRIDGE, End, HostSpec, LinkSpec, SwitchSpec
+from multicast_harness.engine.netns.links.wiring import HOST_BRIDGE_PORT, End, HostSpec, LinkSpec, SwitchSpec
 from multicast_harness.engine.netns.linux.messages import VethEnd
 from multicast_harness.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
 from multicast_harness.errors import LabError
@@ -19,14 +19,14 @@ MAX_PORTS = 1023
 """The kernel's limit on ports per bridge (BR_MAX_PORTS - 1). In tests, the 1024th port was rejected."""
 RELAY = "(relay)"
 """The device where the halves of cut links meet. The name cannot occur in a plan."""
-LONGEST_MTU = 65535
+MAX_MTU = 65535
 """The maximum veth MTU. Inner ends accept every frame, and the outer ends drop oversized frames as usual."""
 
 _FIRST_PORT_INDEX = INTERFACE_INDEX + 1
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Plug:
+class LinkEndpoint:
     """One end of a link, which is an interface of a device.
 
     ``up`` is None for a host interface, which is brought up after it has been given its addresses.
@@ -46,8 +46,8 @@ class Plug:
 class Cable:
     """A link. ``near`` is on a switch or in the relay, and ``far`` is on a switch or a host."""
 
-    near: Plug
-    far: Plug
+    near: LinkEndpoint
+    far: LinkEndpoint
 
     def __str__(self) -> str:
         near, far = self.near, self.far
@@ -79,19 +79,21 @@ class Cabling:
         pairs += [(*self._ends(link), link.cut) for link in links]
         self.cables = tuple(cable for a, b, cut in pairs for cable in self._make_links(a, b, cut=cut))
 
-    def _port_of(self, host: HostSpec) -> Plug:
+    def _port_of(self, host: HostSpec) -> LinkEndpoint:
         mtu = host.mtu if host.port_mtu is None else host.port_mtu
         index = self.ports[host.switch, host.port]
         veth = VethEnd(index=index, name=host.port, mac=host.port_mac, mtu=mtu)
-        return Plug(device=host.switch, veth=veth, up=host.up)
+        return LinkEndpoint(device=host.switch, veth=veth, up=host.up)
 
-    def _ends(self, link: LinkSpec) -> tuple[Plug, Plug]:
+    def _ends(self, link: LinkSpec) -> tuple[LinkEndpoint, LinkEndpoint]:
         b_mtu = link.mtu if link.b_mtu is None else link.b_mtu
         a = VethEnd(index=self.ports[link.a], name=link.a[1], mac=link.a_mac, mtu=link.mtu)
         b = VethEnd(index=self.ports[link.b], name=link.b[1], mac=link.b_mac, mtu=b_mtu)
-        return Plug(device=link.a[0], veth=a, up=link.up), Plug(device=link.b[0], veth=b, up=True)
+        return LinkEndpoint(device=link.a[0], veth=a, up=link.up), LinkEndpoint(
+            device=link.b[0], veth=b, up=True
+        )
 
-    def _make_links(self, a: Plug, b: Plug, *, cut: bool) -> Iterator[Cable]:
+    def _make_links(self, a: LinkEndpoint, b: LinkEndpoint, *, cut: bool) -> Iterator[Cable]:
         if not cut:
             yield Cable(near=a, far=b)
             return
@@ -102,16 +104,16 @@ class Cabling:
                 index=first + side,
                 name=f"c{number}{'ab'[side]}",
                 mac=f"02:cc:00:{number >> 8:02x}:{number & 255:02x}:0{side}",
-                mtu=LONGEST_MTU,
+                mtu=MAX_MTU,
             )
             self.inner[outer.end] = InnerEnd(name=inner.name, index=inner.index, peer_index=first + 1 - side)
             up = other.up is not False
-            yield Cable(near=Plug(device=RELAY, veth=inner, up=up), far=outer)
+            yield Cable(near=LinkEndpoint(device=RELAY, veth=inner, up=up), far=outer)
 
 
-def _interface(host: HostSpec) -> Plug:
-    name, index = UNDER_A_BRIDGE if host.bridged else (host.interface, host.index)
-    return Plug(device=host.name, veth=VethEnd(index=index, name=name, mac=host.mac, mtu=host.mtu))
+def _interface(host: HostSpec) -> LinkEndpoint:
+    name, index = HOST_BRIDGE_PORT if host.bridged else (host.interface, host.index)
+    return LinkEndpoint(device=host.name, veth=VethEnd(index=index, name=name, mac=host.mac, mtu=host.mtu))
 
 
 def _number_ports(

@@ -9,15 +9,15 @@ import os
 from collections.abc import Sequence
 
 from multicast_harness.engine.netns.links.cabling import Cabling
-from multicast_harness.engine.netns.links.relayed_links import CutCables
-from multicast_harness.engine.netns.links.wiring import UNDER_A_BRIDGE, HostSpec, LinkSpec, SwitchSpec
+from multicast_harness.engine.netns.links.relayed_links import RelayedLinks
+from multicast_harness.engine.netns.links.wiring import HOST_BRIDGE_PORT, HostSpec, LinkSpec, SwitchSpec
 from multicast_harness.engine.netns.linux import messages
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness.errors import LabError
 
 
-class HeldFabric:
+class DescriptorFabric:
     """Implements the namespace accessors and teardown of ``Wiring``. Subclasses provide ``build``."""
 
     def __init__(
@@ -28,7 +28,7 @@ class HeldFabric:
         self._cabling = Cabling(switches, hosts, links)
         self._switch_fds: dict[str, int] = {}
         self._host_fds: dict[str, int] = {}
-        self._cut: CutCables | None = None
+        self._cut: RelayedLinks | None = None
 
     def switch_fd(self, switch: str) -> int:
         """Return the descriptor of a switch's namespace. Raises KeyError if unknown."""
@@ -76,12 +76,12 @@ class HeldFabric:
             bridge = messages.new_bridge(
                 host.index, host.interface, host.mac, host.mtu, {"mcast_snooping": 0}
             )
-            port = messages.set_link(UNDER_A_BRIDGE[1], up=True, master=host.index)
+            port = messages.set_link(HOST_BRIDGE_PORT[1], up=True, master=host.index)
             reports = messages.HostSettings(
                 igmpv2_report_interval_ms=host.unsolicited_v2_ms,
                 igmpv3_report_interval_ms=host.unsolicited_v3_ms,
                 ipv6=None,
             )
-            settings = messages.host_settings(UNDER_A_BRIDGE[1], reports)
+            settings = messages.host_settings(HOST_BRIDGE_PORT[1], reports)
             with inside(self._host_fds[host.name]), NetlinkSocket() as socket:
                 socket.request((bridge, settings, port), f"create the bridge of {host.name}")

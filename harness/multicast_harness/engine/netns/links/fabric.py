@@ -22,7 +22,7 @@ from multicast_harness.engine.netns.links.wiring import BRIDGE, HostSpec, LinkSp
 from multicast_harness.engine.netns.linux import host_ipv6, link_states, messages
 from multicast_harness.engine.netns.linux.link_states import LinkState, OperState
 from multicast_harness.engine.netns.linux.messages import HostSettings
-from multicast_harness.engine.netns.linux.namespaces import inside, raise_fd_limit, visiting
+from multicast_harness.engine.netns.linux.namespaces import inside, raise_fd_limit, switching_namespaces
 from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
 from multicast_harness.errors import LabError
@@ -90,7 +90,7 @@ class Fabric:
             for name in self._switches:
                 with inside(self._wiring.switch_fd(name)):
                     self._sockets[name] = NetlinkSocket()
-            with visiting() as enter:
+            with switching_namespaces() as enter:
                 for host in self._hosts.values():
                     enter(self._wiring.host_fd(host.name))
                     _configure(host)
@@ -333,7 +333,7 @@ def _configure(host: HostSpec) -> None:
         igmpv2_report_interval_ms=host.unsolicited_v2_ms,
         igmpv3_report_interval_ms=host.unsolicited_v3_ms,
         force_igmp_version=host.igmp_version or 0,
-        ipv6=host.ipv6 if host.mtu >= ipv6.SMALLEST_MTU else None,
+        ipv6=host.ipv6 if host.mtu >= ipv6.MIN_MTU else None,
     )
     inet6 = () if host.inet6 is None else host_ipv6.addresses(host.index, host.inet6)
     prefix_length = host.address.max_prefixlen if host.node else host.prefix_length

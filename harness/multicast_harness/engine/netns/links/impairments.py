@@ -10,7 +10,7 @@ from multicast_harness.plan.types.model import End, ImpairedEnd, Plan
 from multicast_harness.scenario.profiles import DataPlane
 
 
-class ImpairedCables:
+class ImpairedLinks:
     """All links of a lab that can be impaired. No impairment is active until ``set`` is called.
 
     Raises HostRefusedError with a suggested fix if the plan needs packet loss and the kernel lacks support.

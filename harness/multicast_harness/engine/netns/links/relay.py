@@ -2,7 +2,7 @@
 
 It uses packet sockets in the ``CutCables`` namespace, served by the lab's event loop. A frame's delay is
 measured from the kernel's receive timestamp, so reading it late adds no delay. Frames are sent in order of
-their departure times, which ``CableQueue`` computes. They keep the kernel's offload header (PACKET_VNET_HDR,
+their departure times, which ``LinkQueue`` computes. They keep the kernel's offload header (PACKET_VNET_HDR,
 packet(7)) so that offloaded checksums remain valid.
 """
 
@@ -14,17 +14,17 @@ from collections.abc import Iterable
 from itertools import count
 from random import Random
 
-from multicast_harness.engine.common.link_queue import CableQueue
+from multicast_harness.engine.common.link_queue import LinkQueue
 from multicast_harness.engine.netns.links.fabric import Fabric
 from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.net.sockets.bpf import LARGEST_FRAME
+from multicast_harness.net.sockets.bpf import MAX_FRAME
 from multicast_harness.net.sockets.loop import Alarm, Loop
 from multicast_harness.net.sockets.packet import (
     ANCILLARY_BYTES,
     ETH_P_ALL,
     PACKET_IGNORE_OUTGOING,
     SOL_PACKET,
-    Stamps,
+    ReceiveTimestamps,
     grow_buffer,
     newly_dropped,
 )
@@ -33,7 +33,7 @@ from multicast_harness.plan.types.model import End
 
 PACKET_VNET_HDR, _PACKET_QDISC_BYPASS = 15, 20  # linux/if_packet.h
 VNET_HEADER = 10  # struct virtio_net_hdr
-_LARGEST = VNET_HEADER + LARGEST_FRAME
+_LARGEST = VNET_HEADER + MAX_FRAME
 _READ_AT_ONCE = 256
 """The maximum number of frames read from one end before due frames are sent."""
 
@@ -46,7 +46,7 @@ class _Inner:
             self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, 0)
         for option in (PACKET_VNET_HDR, _PACKET_QDISC_BYPASS, PACKET_IGNORE_OUTGOING):
             self.socket.setsockopt(SOL_PACKET, option, 1)
-        Stamps.ask_for(self.socket)
+        ReceiveTimestamps.enable(self.socket)
         grow_buffer(self.socket)
         self.socket.bind((device, ETH_P_ALL))
 
@@ -65,16 +65,16 @@ class Relay:
         self, cables: Iterable[tuple[End, End]], fabric: Fabric, loop: Loop, *, speed: float, seed: int
     ) -> None:
         self._loop = loop
-        self._queues: dict[End, CableQueue] = {}
+        self._queues: dict[End, LinkQueue] = {}
         self._inner: list[_Inner] = []
         self._due: list[tuple[float, int, _Inner, bytes]] = []
         self._order = count()
         self._alarm = Alarm(loop, lambda _: self._send_due())
-        self._stamps = Stamps()
+        self._stamps = ReceiveTimestamps()
         for number, cable in enumerate(cables):
             ends = [_Inner(*fabric.inner_end(end.device, end.port)) for end in cable]
             for side, end in enumerate(cable):
-                queue = self._queues[end] = CableQueue(Random(f"{seed} {number} {side}"), speed)  # noqa: S311
+                queue = self._queues[end] = LinkQueue(Random(f"{seed} {number} {side}"), speed)  # noqa: S311
                 self._watch(ends[side], ends[1 - side], queue)
             self._inner += ends
 
@@ -91,10 +91,10 @@ class Relay:
         """Return how many frames were dropped since the last call because they were not read in time."""
         return sum(newly_dropped(inner.socket) for inner in self._inner)
 
-    def _watch(self, source: _Inner, sink: _Inner, queue: CableQueue) -> None:
+    def _watch(self, source: _Inner, sink: _Inner, queue: LinkQueue) -> None:
         self._loop.watch(source.socket.fileno(), lambda: self._read(source, sink, queue))
 
-    def _read(self, source: _Inner, sink: _Inner, queue: CableQueue) -> None:
+    def _read(self, source: _Inner, sink: _Inner, queue: LinkQueue) -> None:
         for _ in range(_READ_AT_ONCE):
             try:
                 data, ancillary, _, _ = source.socket.recvmsg(_LARGEST, ANCILLARY_BYTES)

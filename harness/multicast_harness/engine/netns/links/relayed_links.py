@@ -17,7 +17,7 @@ from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
 
 
-class CutCables:
+class RelayedLinks:
     """The relay namespace and the inner link ends in it. Owns the namespace descriptor until ``close``."""
 
     def __init__(self, namespace: int, inner: Mapping[End, InnerEnd]) -> None:

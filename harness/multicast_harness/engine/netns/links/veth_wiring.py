@@ -12,8 +12,8 @@ from collections.abc import Mapping
 from contextlib import ExitStack
 
 from multicast_harness.engine.netns.links.cabling import RELAY, Cable
-from multicast_harness.engine.netns.links.descriptor_fabric import HeldFabric
-from multicast_harness.engine.netns.links.relayed_links import CutCables
+from multicast_harness.engine.netns.links.descriptor_fabric import DescriptorFabric
+from multicast_harness.engine.netns.links.relayed_links import RelayedLinks
 from multicast_harness.engine.netns.links.wiring import BRIDGE, SwitchSpec
 from multicast_harness.engine.netns.linux import messages
 from multicast_harness.engine.netns.linux.namespaces import (
@@ -26,7 +26,7 @@ from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness.engine.netns.linux.sockets import INTERFACE_INDEX
 
 
-class VethWiring(HeldFabric):
+class VethWiring(DescriptorFabric):
     """Builds a network from specifications using veth pairs. See ``Wiring``."""
 
     def build(self) -> None:
@@ -34,7 +34,7 @@ class VethWiring(HeldFabric):
         with ExitStack() as stack:
             sockets = {switch.name: self._make_switch(switch, stack) for switch in self._switches}
             if self._cabling.inner:
-                self._cut = CutCables(create_namespace(), self._cabling.inner)
+                self._cut = RelayedLinks(create_namespace(), self._cabling.inner)
                 sockets[RELAY] = self._prepare_namespace(self._cut.fd, stack)
             with creating_namespaces() as create:
                 for host in self._hosts:

@@ -17,7 +17,7 @@ from multicast_harness.engine.netns.linux.messages import IGMPV2_REPORT_INTERVAL
 BRIDGE = "br0"
 """The name of the bridge in every switch."""
 
-UNDER_A_BRIDGE = "port0", 600
+HOST_BRIDGE_PORT = "port0", 600
 """The name and index of a host's link end if the host's interface is a bridge on top of it."""
 
 End = tuple[str, str]
@@ -76,7 +76,7 @@ class HostSpec:
     """The addresses that its node reaches through this interface. An additional interface has no subnet."""
     strict_reverse_path: bool = False
     bridged: bool = False
-    """Whether its interface is a bridge with the link end as the only port (``UNDER_A_BRIDGE``)."""
+    """Whether its interface is a bridge with the link end as the only port (``HOST_BRIDGE_PORT``)."""
     forwards: bool = False
     """Whether its node is a router, whose kernel forwards unicast between its interfaces."""
 

@@ -38,7 +38,7 @@ _BY_ERRNO = {
 }
 
 
-def cure_of(number: int | None, needs: str = ANOTHER_KERNEL) -> str:
+def hint_for_errno(number: int | None, needs: str = ANOTHER_KERNEL) -> str:
     """Return the suggested fix for an errno. The fallback, ``needs``, names the required kernel feature."""
     return _BY_ERRNO.get(number or 0, needs)
 
@@ -47,4 +47,6 @@ def refused(error: OSError) -> HostRefusedError:
     """Convert a failed system call to a HostRefusedError, and print its traceback to the lab's log."""
     traceback.print_exception(error)
     path = f" ({error.filename})" if error.filename else ""
-    return HostRefusedError(f"a system call failed in the lab{path}: {error.strerror}", cure_of(error.errno))
+    return HostRefusedError(
+        f"a system call failed in the lab{path}: {error.strerror}", hint_for_errno(error.errno)
+    )

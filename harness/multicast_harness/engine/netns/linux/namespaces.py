@@ -19,7 +19,7 @@ from multicast_harness.errors import HostError
 from multicast_harness.net.sockets import system_calls
 from multicast_harness.net.sockets.system_calls import CLONE_NEWNET, unshare
 
-COMFORTABLE_FD_LIMIT = 65536
+PREFERRED_FD_LIMIT = 65536
 """Enough for the largest bridge (1023 ports), including the namespace, sockets and taps of every host."""
 
 _NO_IPV6 = Path("/proc/sys/net/ipv6/conf/default/disable_ipv6")
@@ -91,7 +91,7 @@ def inside(fd: int) -> Iterator[None]:
 
 
 @contextmanager
-def visiting() -> Iterator[Callable[[int], None]]:
+def switching_namespaces() -> Iterator[Callable[[int], None]]:
     """Provide a function that moves the thread into a given namespace *and leaves it there*.
 
     Use this to visit many namespaces in sequence. The original namespace is restored when the block exits.
@@ -121,8 +121,8 @@ def raise_fd_limit(needed: int = 0) -> int:
     """
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if hard == resource.RLIM_INFINITY:
-        hard = max(soft, needed, COMFORTABLE_FD_LIMIT)
-    wanted = max(needed, COMFORTABLE_FD_LIMIT, hard)
+        hard = max(soft, needed, PREFERRED_FD_LIMIT)
+    wanted = max(needed, PREFERRED_FD_LIMIT, hard)
     for limit in ((wanted, wanted), (hard, hard)):
         try:
             resource.setrlimit(resource.RLIMIT_NOFILE, limit)

@@ -16,7 +16,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from types import TracebackType
 from typing import Self
 
-from multicast_harness.engine.netns.linux.error_hints import ANOTHER_KERNEL, NETWORKS, cure_of
+from multicast_harness.engine.netns.linux.error_hints import ANOTHER_KERNEL, NETWORKS, hint_for_errno
 from multicast_harness.errors import HostRefusedError, LabError
 
 NETLINK_ROUTE = 0
@@ -58,7 +58,7 @@ _NFNL_SUBSYS_NFTABLES = 10
 _DUMP_TRIES = 16
 _RECEIVE_BYTES = 1 << 18
 
-What = str | Sequence[str]
+RequestDescription = str | Sequence[str]
 """A description of a batch for error messages: either one phrase, or one phrase per message."""
 
 
@@ -68,7 +68,7 @@ class RefusedError(HostRefusedError):
     def __init__(self, text: str, number: int, index: int | None = None, needs: str = ANOTHER_KERNEL) -> None:
         self.errno = number
         self.index = index
-        super().__init__(text, cure_of(number, needs))
+        super().__init__(text, hint_for_errno(number, needs))
 
 
 class NotificationsLostError(LabError):
@@ -121,7 +121,7 @@ class NetlinkSocket:
         """Close the socket. Safe to call more than once."""
         self._socket.close()
 
-    def request(self, messages: Sequence[bytes | bytearray], what: What = "") -> None:
+    def request(self, messages: Sequence[bytes | bytearray], what: RequestDescription = "") -> None:
         """Send messages that have NLM_F_REQUEST and NLM_F_ACK set, and read their acknowledgements.
 
         Messages are sent in batches of at most MAX_BATCH_MESSAGES. Raises RefusedError for the first message
@@ -138,7 +138,11 @@ class NetlinkSocket:
             start = stop
 
     def transaction(
-        self, messages: Sequence[bytes | bytearray], what: What = "", *, needs: str = ANOTHER_KERNEL
+        self,
+        messages: Sequence[bytes | bytearray],
+        what: RequestDescription = "",
+        *,
+        needs: str = ANOTHER_KERNEL,
     ) -> None:
         """Send nftables messages as one atomic nfnetlink batch.
 
@@ -276,7 +280,9 @@ class NetlinkSocket:
                 number, text = _error_of(message)
                 yield sequence, number, text
 
-    def _collect(self, first: int, count: int, offset: int, total: int, description: What) -> None:
+    def _collect(
+        self, first: int, count: int, offset: int, total: int, description: RequestDescription
+    ) -> None:
         refused: RefusedError | None = None
         answered = 0
         for sequence, number, text in self._answers():
@@ -331,7 +337,12 @@ def _error_of(message: bytes) -> tuple[int, str]:
 
 
 def _refusal(
-    number: int, text: str, index: int | None, total: int, description: What, needs: str = ANOTHER_KERNEL
+    number: int,
+    text: str,
+    index: int | None,
+    total: int,
+    description: RequestDescription,
+    needs: str = ANOTHER_KERNEL,
 ) -> RefusedError:
     which = "the netlink request" if index is None else f"netlink message {index + 1} of {total}"
     phrase = description if isinstance(description, str) or index is None else description[index]

@@ -11,7 +11,7 @@ import fcntl
 import socket
 import struct
 
-from multicast_harness.engine.netns.linux.error_hints import cure_of
+from multicast_harness.engine.netns.linux.error_hints import hint_for_errno
 from multicast_harness.errors import HostRefusedError
 
 _SIOCETHTOOL = 0x8946
@@ -31,4 +31,4 @@ def compute_checksums(interface: str) -> None:
             fcntl.ioctl(sock, _SIOCETHTOOL, request)
         except OSError as error:
             msg = f"cannot disable checksum offload on {interface}: {error.strerror}"
-            raise HostRefusedError(msg, cure_of(error.errno)) from error
+            raise HostRefusedError(msg, hint_for_errno(error.errno)) from error

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from multicast_harness.net.sockets import groups
 from multicast_harness.net.sockets.bpf import UDP6_TO_GROUPS, UDP_TO_GROUPS, attach
-from multicast_harness.net.sockets.groups import Via, sockaddr
+from multicast_harness.net.sockets.groups import InterfaceSelector, sockaddr
 from multicast_harness.net.sockets.packet import grow_buffer
 from multicast_harness.net.wire import ethernet, ipv6
 from multicast_harness.net.wire.membership import Address
@@ -26,7 +26,7 @@ INTERFACE_INDEX = 1000
 Low indexes are avoided because kernel modules may add devices (sit0, tunl0, ...) to a new namespace, numbered
 from 2.
 """
-SOURCES_OF_A_SOCKET = {4: 10, 6: 64}
+MAX_SOURCES_PER_SOCKET = {4: 10, 6: 64}
 """The default number of source filters per socket: net.ipv4.igmp_max_msf and net.ipv6.mld_max_msf.
 
 The IPv4 limit can be set per namespace, but the IPv6 limit is system-wide.
@@ -52,7 +52,7 @@ def open_sender(version: int, hops: int, index: int, port: int = 0) -> socket.so
     if port:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         sock.bind(("", port))
-    groups.send_groups_via(sock, version, Via(index=index), hops=hops, loop=False)
+    groups.send_groups_via(sock, version, InterfaceSelector(index=index), hops=hops, loop=False)
     return sock
 
 
@@ -63,7 +63,7 @@ def open_raw_sender(version: int, index: int) -> socket.socket:
     """
     sock = socket.socket(_FAMILIES[version], socket.SOCK_RAW, socket.IPPROTO_RAW)
     if version == 4:
-        groups.send_groups_via(sock, version, Via(index=index), loop=True)
+        groups.send_groups_via(sock, version, InterfaceSelector(index=index), loop=True)
     return sock
 
 
@@ -78,17 +78,22 @@ def open_receiver(address: Address, port: int, index: int) -> socket.socket:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     if address.version == 6:
         sock.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
-    groups.hear_only_joined(sock, address.version)
+    groups.receive_only_joined(sock, address.version)
     sock.bind(sockaddr(address, port, index))
     return sock
 
 
 def change_membership(
-    sock: socket.socket, group: Address, via: Via, *, joined: bool, sources: Iterable[Address] | None
+    sock: socket.socket,
+    group: Address,
+    via: InterfaceSelector,
+    *,
+    joined: bool,
+    sources: Iterable[Address] | None,
 ) -> None:
     """Join or leave a group for the given sources, or any source if None. ``via`` has the host's address."""
     if sources is None:
-        groups.change_membership(sock, group, Via(index=via.index), joined=joined)
+        groups.change_membership(sock, group, InterfaceSelector(index=via.index), joined=joined)
         return
     for source in sources:
         if source != via.address:

@@ -14,24 +14,24 @@ from ipaddress import IPv6Address
 from pathlib import Path
 from typing import Protocol, assert_never
 
-from multicast_harness.analysis.observations.model import Impaired
+from multicast_harness.analysis.observations.model import HostDisturbance
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.host_programs import address_of
 from multicast_harness.engine.netns.hosts import firewall
 from multicast_harness.engine.netns.hosts.emulated_host import EmulatedHost
-from multicast_harness.engine.netns.hosts.failover_reports import ReportsAgain
+from multicast_harness.engine.netns.hosts.failover_reports import FailoverReporter
 from multicast_harness.engine.netns.hosts.multicast_router import MulticastRouters
 from multicast_harness.engine.netns.hosts.packet_injection import Forger
 from multicast_harness.engine.netns.hosts.router import RouterQuerier
-from multicast_harness.engine.netns.links.impairments import ImpairedCables
+from multicast_harness.engine.netns.links.impairments import ImpairedLinks
 from multicast_harness.engine.netns.links.veth_wiring import VethWiring
-from multicast_harness.engine.netns.links.wiring import UNDER_A_BRIDGE, MakeWiring
+from multicast_harness.engine.netns.links.wiring import HOST_BRIDGE_PORT, MakeWiring
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.offload import compute_checksums
 from multicast_harness.engine.netns.linux.sockets import announce
 from multicast_harness.engine.netns.network.planned_fabric import fabric_of
 from multicast_harness.engine.netns.recording.clock import Clock
-from multicast_harness.engine.netns.switches.bond import BondedCables
+from multicast_harness.engine.netns.switches.bond import BondDriver
 from multicast_harness.engine.netns.switches.emulated import EmulatedSwitch
 from multicast_harness.engine.netns.switches.kernel_bridge import KernelBridge
 from multicast_harness.engine.netns.switches.open_vswitch import OpenVSwitch
@@ -39,12 +39,12 @@ from multicast_harness.engine.netns.switches.vswitchd import bring_up
 from multicast_harness.engine.netns.switches.vxlan import VxlanSwitch
 from multicast_harness.errors import LabError
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.resolve.device_names import owner_of
-from multicast_harness.plan.settings.hosts import in_order_of_querying, mld_version
+from multicast_harness.plan.settings.hosts import mld_version, sort_by_querier_address
 from multicast_harness.plan.topology.next_hops import NextHops, Routes
 from multicast_harness.plan.types.model import (
     ActionKind,
@@ -121,14 +121,14 @@ class Devices:
         self._fabric = fabric_of(plan, wiring)
         self._routes = Routes(plan.hosts, plan.switches, plan.links)
         self._switches: dict[str, SwitchDriver] = {}
-        self._cables: ImpairedCables | None = None
+        self._cables: ImpairedLinks | None = None
         self._queriers: dict[tuple[Dialect, str], RouterQuerier] = {}
         self._emulated: dict[str, EmulatedHost] = {}
         self._forgers: dict[str, Forger] = {}
         self._vxlans = {vxlan.name: vxlan for vxlan in plan.vxlans}
         self._next_hops = NextHops(plan.hosts, plan.links)
         self._routers: MulticastRouters | None = None
-        self._bonded: dict[str, ReportsAgain] = {}
+        self._bonded: dict[str, FailoverReporter] = {}
         self._behaviours = {
             (dialect, switch.name): behaviour
             for switch in plan.switches
@@ -143,7 +143,7 @@ class Devices:
         Host firewalls are then set up with the real firewall tools. They add no rules to switches.
         """
         self._fabric.build()
-        self._cables = ImpairedCables(self._plan, self._fabric, self._loop)
+        self._cables = ImpairedLinks(self._plan, self._fabric, self._loop)
         self._set_neighbours(tuple(host.name for host in self._plan.hosts))
         for switch in self._plan.switches:
             self._switches[switch.name] = self._driver(switch)
@@ -195,7 +195,7 @@ class Devices:
             with self.enter_host(name):
                 if bonded:
                     version = mld_version(self._plan, host)
-                    self._bonded[name] = ReportsAgain(host, self._plan.prefix_length, version)
+                    self._bonded[name] = FailoverReporter(host, self._plan.prefix_length, version)
                 for dialect in host.querier:
                     self._queriers[dialect, name] = RouterQuerier(
                         host, self._loop, self._clock, self._emit, dialect=dialect
@@ -209,7 +209,7 @@ class Devices:
         namespace = self._fabric.switch_fd(switch.name)
         if switch.is_bond:
             carrying = [link.a[1] for link in self._plan.links if link.a[0] == switch.name and link.carries]
-            return BondedCables(switch, namespace, carrying)
+            return BondDriver(switch, namespace, carrying)
         if (vxlan := self._vxlans.get(switch.name)) is not None:
             return VxlanSwitch(switch, vxlan, namespace, self._interface_of, self._fabric.port_index)
         match switch.data_plane:
@@ -242,7 +242,7 @@ class Devices:
         """
         if names is None:
             names = frozenset(switch.name for switch in self._plan.switches)
-        for switch in in_order_of_querying(
+        for switch in sort_by_querier_address(
             candidate for candidate in self._plan.switches if candidate.name in names
         ):
             driver = self._switches[switch.name]
@@ -285,7 +285,7 @@ class Devices:
 
     def _interface_of(self, host: str, vxlan: PlanVxlan) -> tuple[int, int]:
         on_port = host in vxlan.on_port
-        return self._fabric.host_fd(host), UNDER_A_BRIDGE[1] if on_port else self._fabric.host_index(host)
+        return self._fabric.host_fd(host), HOST_BRIDGE_PORT[1] if on_port else self._fabric.host_index(host)
 
     def enter_switch(self, name: str) -> AbstractContextManager[None]:
         """Return a context manager that enters a switch's network namespace."""
@@ -320,7 +320,7 @@ class Devices:
             if (behaviour := self._behaviours.get((Dialect.of(group), switch.name))) and behaviour.snooping
         }
 
-    def doors(self) -> str:
+    def nsenter_commands(self) -> str:
         """Return the commands for entering the lab's namespaces, one per line."""
         descriptors = [(switch.name, self._fabric.switch_fd(switch.name)) for switch in self._plan.switches]
         descriptors += [(host.name, self._fabric.host_fd(host.name)) for host in self._plan.hosts]
@@ -332,12 +332,12 @@ class Devices:
 
     # --- settling -----------------------------------------------------------------------------------------
 
-    def queriers_heard(self) -> bool:
+    def queriers_settled(self) -> bool:
         """Return whether every initially enabled host querier has sent a query or yielded to another."""
         up = (self._queriers[key] for key in self._at_start() if self._plan.host(key[1]).up)
         return all(querier.is_settled for querier in up)
 
-    def unheard(self) -> str:
+    def describe_pending_queriers(self) -> str:
         """Describe the hosts that have not sent a query yet, for use in a timeout message."""
         silent = [key[1] for key in self._at_start() if not self._queriers[key].is_settled]
         return f"the first query from {', '.join(dict.fromkeys(silent))}"
@@ -367,7 +367,7 @@ class Devices:
                 self._fabric.renew_addresses(host.name)
                 continue
             for group in host.own_groups:
-                emulated.want(_STACK_SOCKET, group, EVERY_SOURCE)
+                emulated.want(_STACK_SOCKET, group, ANY_SOURCE)
 
     def last_due_s(self) -> float | None:
         """Return the departure time of the last frame queued on any link, or None if there is none."""
@@ -388,7 +388,9 @@ class Devices:
             switch.report_drops()
         for reader_name, reader in (("the relay", self._cables), ("a router", self._routers)):
             if reader is not None and (lost := reader.newly_dropped()):
-                self._emit(Impaired(at_s=self._clock.now(), what="socket", count=lost, host=reader_name))
+                self._emit(
+                    HostDisturbance(at_s=self._clock.now(), what="socket", count=lost, host=reader_name)
+                )
 
     # --- changes ------------------------------------------------------------------------------------------
 
@@ -436,7 +438,7 @@ class Devices:
         if joined:
             sources = tuple(sorted(self.sources_of(node, stream), key=int))
             named = SourceFilter(mode=FilterMode.INCLUDE, sources=sources)
-            wanted = named if stream.source_specific else EVERY_SOURCE
+            wanted = named if stream.source_specific else ANY_SOURCE
         self.want(node, stream.number, stream.group, wanted)
 
     def want(self, node: str, number: int, group: Address, wanted: SourceFilter | None) -> None:
@@ -510,7 +512,7 @@ class Devices:
     def change_over(self, bond: str, ports: Iterable[str]) -> None:
         """Make the links at these ports the active links of a bond, and announce the nodes behind it."""
         driver, carrying = self._switches[bond], tuple(ports)
-        if isinstance(driver, BondedCables):
+        if isinstance(driver, BondDriver):
             driver.carry(carrying)
         for node in self._behind(bond) if carrying else ():
             with self.enter_host(node):

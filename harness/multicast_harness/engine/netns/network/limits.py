@@ -11,9 +11,9 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness.engine.common.base import Refusal
+from multicast_harness.engine.common.base import UnsupportedSetting
 from multicast_harness.engine.netns.hosts.router import WIRE_RESPONSE_S
-from multicast_harness.engine.netns.linux.sockets import SOURCES_OF_A_SOCKET
+from multicast_harness.engine.netns.linux.sockets import MAX_SOURCES_PER_SOCKET
 from multicast_harness.engine.netns.network import relay_limits, router_limits
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.querier_config import QuerierConfig
@@ -21,7 +21,7 @@ from multicast_harness.net.protocols.snooping_config import FloodUntil, Snooping
 from multicast_harness.net.wire.membership import Query
 from multicast_harness.net.wire.pim import Hello
 from multicast_harness.plan.settings.hosts import UNSOLICITED_V3_S
-from multicast_harness.plan.settings.mld import ONE_SETTING
+from multicast_harness.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
 from multicast_harness.plan.types.model import ActionKind, Cast, Plan, PlanSwitch
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.scenario.profiles import DataPlane, load
@@ -42,11 +42,11 @@ _AGEING = {
     DataPlane.EMULATED: (TIMER_FLOOR_S, "limited by the accuracy of the lab's event loop"),
 }
 """The minimum membership interval for each data plane, with the reason."""
-DELIVERIES_A_SECOND = 150_000
+MAX_DELIVERIES_PER_SECOND = 150_000
 """The number of deliveries that one event loop can receive and record per second on a slow core."""
-HOSTS_OF_A_LAB = 5000
+MAX_HOSTS = 5000
 """The maximum number of namespaces that one host can be expected to support."""
-PORTS_OF_A_BRIDGE = 1023
+MAX_BRIDGE_PORTS = 1023
 """BR_MAX_PORTS - 1: the kernel refuses the 1024th port (EXFULL)."""
 _FIXED_BRIDGE_SETTINGS = (
     *("lookup", "checks", "any_source_in_ssm", "most_groups_per_port", "above_most_groups"),
@@ -87,14 +87,14 @@ def refusals(plan: Plan) -> tuple[str, ...]:
     )
 
 
-def _timer_refusal(timer: TimerLimit, speed: float) -> Refusal:
+def _timer_refusal(timer: TimerLimit, speed: float) -> UnsupportedSetting:
     fastest = timer.value_s / timer.floor_s
     cure = f"use speed {fastest:.4g} or less" if fastest >= 1 else "increase the timer"
     text = (
         f"{timer.owner}: the {timer.name} of {timer.value_s:g} s becomes {timer.value_s / speed:.3g} s at "
         f"speed {speed:g}, which is below the minimum of {timer.floor_s:g} s ({timer.reason}); {cure}"
     )
-    return Refusal(text, device=timer.owner, setting=timer.setting, value_s=timer.value_s)
+    return UnsupportedSetting(text, device=timer.owner, setting=timer.setting, value_s=timer.value_s)
 
 
 def _timers(plan: Plan) -> Iterator[TimerLimit]:
@@ -168,7 +168,7 @@ def _behaviours(plan: Plan, switch: PlanSwitch) -> tuple[SnoopingConfig, ...]:
         behaviour
         for settings in (switch.behaviour, *own)
         for dialect, behaviour in settings.items()
-        if dialect is Dialect.IGMP or switch.data_plane not in ONE_SETTING
+        if dialect is Dialect.IGMP or switch.data_plane not in SHARED_SETTINGS_PLATFORMS
     )
 
 
@@ -233,16 +233,16 @@ def _bridge_timers(owner: str, querier: QuerierConfig) -> Iterator[TimerLimit]:
 
 
 def _sizes(plan: Plan) -> Iterator[str]:
-    if len(plan.hosts) > HOSTS_OF_A_LAB:
+    if len(plan.hosts) > MAX_HOSTS:
         yield (
             f"the scenario has {len(plan.hosts)} nodes and routers, but a lab supports at most "
-            f"{HOSTS_OF_A_LAB}; use mcast predict to simulate larger networks"
+            f"{MAX_HOSTS}; use mcast predict to simulate larger networks"
         )
     for switch in plan.switches:
-        if len(switch.ports) > PORTS_OF_A_BRIDGE:
+        if len(switch.ports) > MAX_BRIDGE_PORTS:
             yield (
                 f"{switch.name} has {len(switch.ports)} ports, but a Linux bridge supports at most "
-                f"{PORTS_OF_A_BRIDGE}; use more switches"
+                f"{MAX_BRIDGE_PORTS}; use more switches"
             )
 
 
@@ -251,10 +251,11 @@ def _load(plan: Plan) -> Iterator[str]:
     for stream in plan.streams:
         hearers = len(stream.receivers) + (len(stream.watchers) if stream.cast is Cast.MULTICAST else 0)
         total += len(stream.senders) * max(0, hearers) * plan.speed / stream.period_s
-    if total > DELIVERIES_A_SECOND:
+    if total > MAX_DELIVERIES_PER_SECOND:
         yield (
             f"the streams would deliver {total:,.0f} datagrams per second of real time at speed "
-            f"{plan.speed:g}, but a lab can record at most {DELIVERIES_A_SECOND:,}; reduce the rate, the "
+            f"{plan.speed:g}, but a lab can record at most "
+            f"{MAX_DELIVERIES_PER_SECOND:,}; reduce the rate, the "
             "number of senders or the speed"
         )
 
@@ -278,7 +279,7 @@ def _unsupported(plan: Plan) -> Iterator[str]:
     for tool in plan.tools:
         if tool.made is Made.SYSTEM and plan.speed != 1:
             yield f"{tool.name}: an installed program can only run in real time; use speed 1"
-    most = SOURCES_OF_A_SOCKET[6]
+    most = MAX_SOURCES_PER_SOCKET[6]
     for stream in plan.streams:
         if stream.source_specific and stream.group.version == 6 and len(stream.senders) > most:
             yield (

@@ -9,19 +9,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness.plan.topology.links import cable_words
+from multicast_harness.plan.topology.links import describe_link
 from multicast_harness.plan.types.impairment import Impairment
 from multicast_harness.plan.types.model import Cast, End, Plan, PlanStream
 
 DELAY_FLOOR_S = 0.005
 """The minimum delay, which is five times the relay's maximum lateness."""
-FRAMES_A_SECOND = 10_000
+MAX_FRAMES_PER_SECOND = 10_000
 """The frame rate that one event loop can relay in addition to its other work."""
 
 
 def _short_delays(plan: Plan) -> Iterator[tuple[str, Impairment]]:
     """Yield each link and impairment whose delay is below the minimum at the plan's speed."""
-    names = {end: cable_words((cable,)) for cable in plan.relayed for end in cable}
+    names = {end: describe_link((cable,)) for cable in plan.relayed for end in cable}
     changed = (impaired for action in plan.actions for impaired in action.impaired)
     for impaired in (*plan.impaired, *changed):
         for impairment in impaired.impairments:
@@ -43,10 +43,11 @@ def refusals(plan: Plan) -> Iterator[str]:
         ] = None
     yield from messages
     total = sum(_frames(plan, ends) for ends in plan.relayed)
-    if total > FRAMES_A_SECOND:
+    if total > MAX_FRAMES_PER_SECOND:
         yield (
             f"links with delay, duplication or a rate limit would carry up to {total:,.0f} frames per "
-            f"second of real time at speed {plan.speed:g}, but a lab can relay at most {FRAMES_A_SECOND:,}; "
+            f"second of real time at speed {plan.speed:g}, but a lab "
+            f"can relay at most {MAX_FRAMES_PER_SECOND:,}; "
             "reduce the rate, the number of senders or the speed"
         )
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from multicast_harness.plan.types.model import Cast, Plan
 from multicast_harness.plan.types.routing import stays_on_link
 
-DATAGRAMS_A_SECOND = 10_000
+MAX_DATAGRAMS_PER_SECOND = 10_000
 
 
 def refusals(plan: Plan) -> Iterator[str]:
@@ -22,9 +22,9 @@ def refusals(plan: Plan) -> Iterator[str]:
         if stream.cast is Cast.MULTICAST and stream.ttl > 1 and not stays_on_link(stream.group)
         if any(route.includes(stream.group) and stream.ttl > route.ttl_threshold for route in plan.routes)
     )
-    if total > DATAGRAMS_A_SECOND:
+    if total > MAX_DATAGRAMS_PER_SECOND:
         yield (
             f"the routers would forward up to {total:,.0f} datagrams per second of real time at speed "
-            f"{plan.speed:g}, but a lab can route at most {DATAGRAMS_A_SECOND:,}; reduce the rate, the "
+            f"{plan.speed:g}, but a lab can route at most {MAX_DATAGRAMS_PER_SECOND:,}; reduce the rate, the "
             "number of senders or the speed"
         )

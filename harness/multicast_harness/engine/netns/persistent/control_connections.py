@@ -2,7 +2,7 @@
 
 The server listens on the lab's address in the user's network namespace and in every lab namespace that has
 been entered, so commands also work from a node's shell. It only accepts connections from the lab's owner.
-``HeldLab`` implements the requests.
+``LabDaemon`` implements the requests.
 """
 
 from __future__ import annotations
@@ -24,17 +24,17 @@ _SEND_TIMEOUT_S = 1.0
 _MAX_REQUEST_BYTES = 1 << 20
 
 Answer = tuple[Message, tuple[int, ...]]
-Answers = Mapping[str, Callable[[Message], Answer]]
+RequestHandlers = Mapping[str, Callable[[Message], Answer]]
 """Handlers by request type. Each takes the request and returns the response and any descriptors."""
 
 
-class Visitors:
+class ControlServer:
     """Serves control connections on the lab's address until it is closed.
 
     The handlers in ``answers`` may raise HarnessError or OSError, or KeyboardInterrupt to shut down the lab.
     """
 
-    def __init__(self, loop: Loop, answers: Answers) -> None:
+    def __init__(self, loop: Loop, answers: RequestHandlers) -> None:
         self._loop = loop
         self._answers = answers
         self._listening: list[socket.socket] = []
@@ -60,7 +60,7 @@ class Visitors:
             sock, _ = address.accept()
         except OSError:  # the client has already disconnected
             return
-        if not addresses.is_own(sock):
+        if not addresses.is_same_user(sock):
             sock.close()
             return
         sock.setblocking(False)

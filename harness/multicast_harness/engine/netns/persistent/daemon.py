@@ -14,31 +14,31 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
-from multicast_harness.engine.common.base import Emit, Keep
+from multicast_harness.engine.common.base import Emit, PersistentLabSettings
 from multicast_harness.engine.common.timeline import Timeline
 from multicast_harness.engine.control import addresses
 from multicast_harness.engine.control.messages import Message
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.network.limits import refusals
-from multicast_harness.engine.netns.persistent.control_connections import Answer, Visitors
+from multicast_harness.engine.netns.persistent.control_connections import Answer, ControlServer
 from multicast_harness.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
-from multicast_harness.engine.netns.persistent.sandboxes import Rooms, hosts_file
+from multicast_harness.engine.netns.persistent.sandboxes import Sandboxes, hosts_file
 from multicast_harness.engine.netns.recording.clock import Clock
 from multicast_harness.engine.netns.workloads.traffic import Traffic
 from multicast_harness.errors import HarnessError
-from multicast_harness.name_matching import listed, meant
+from multicast_harness.name_matching import format_names, resolve_name
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.live_steps import StepError
 from multicast_harness.plan.types.model import Action, Plan
 
 
-class HeldLab:
+class LabDaemon:
     """Serves user requests for a running lab. ``close`` terminates the programs that users run in it."""
 
     def __init__(
         self,
-        keep: Keep,
+        keep: PersistentLabSettings,
         plan: Plan,
         devices: Devices,
         traffic: Traffic,
@@ -59,10 +59,10 @@ class HeldLab:
         self._carried_out = 0
         """The number of the plan's actions that have been executed."""
         self._streams = LiveTraffic(plan, traffic, deliveries, devices.members_of, loop, clock)
-        self._rooms = Rooms(hosts_file(plan))
+        self._rooms = Sandboxes(hosts_file(plan))
         self._entered: set[str] = set()
         self._user = os.open("/proc/self/ns/user", os.O_RDONLY | os.O_CLOEXEC)
-        self._visitors = Visitors(
+        self._visitors = ControlServer(
             loop,
             {
                 "about": self._status,
@@ -131,9 +131,9 @@ class HeldLab:
         if not port and len(ports) > 1:
             raise StepError(
                 f"{device} has several ports; specify one of: "
-                f"{listed(f'{device}:{other}' for other in ports)}"
+                f"{format_names(f'{device}:{other}' for other in ports)}"
             )
-        port = meant(port, ports, f"port of {device}") if port else ports[0]
+        port = resolve_name(port, ports, f"port of {device}") if port else ports[0]
         processes = self._rooms.enter(device, network)["pid"]
         kinds = {"user": self._user, "pid": processes, "net": network}
         return {"device": device, "port": port, "kinds": list(kinds)}, tuple(kinds.values())
@@ -141,7 +141,7 @@ class HeldLab:
     def _resolve_device(self, word: str) -> tuple[str, int]:
         """Resolve a device name and return it with its network namespace. Raises UnknownNameError."""
         doors = self._devices.namespaces()
-        device = meant(word, doors, "node or switch")
+        device = resolve_name(word, doors, "node or switch")
         return device, doors[device]
 
     # --- changes ------------------------------------------------------------------------------------------
@@ -211,10 +211,10 @@ class HeldLab:
             "start": self._streams.start,
             "stop": self._streams.stop,
         }
-        names = [meant(word, self._streams.names, "stream") for word in request.get("streams", ())]
+        names = [resolve_name(word, self._streams.names, "stream") for word in request.get("streams", ())]
         if (act := acts.get(request.get("act", ""))) is not None:
             act(names or list(self._streams.names))
-        states = self._streams.told()
+        states = self._streams.stream_states()
         return {"streams": [state for state in states if not names or state["name"] in names]}, ()
 
     def _end(self, request: Message) -> Answer:

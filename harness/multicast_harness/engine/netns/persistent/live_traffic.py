@@ -20,7 +20,7 @@ _HISTORY_LENGTH = 10
 _IN_TRANSIT_S = 0.2
 """Real seconds during which a datagram may still be in transit. Arrivals are flushed ten times a second."""
 
-Heard = dict[tuple[int, str], dict[int, tuple[float, set[str]]]]
+RecentDatagrams = dict[tuple[int, str], dict[int, tuple[float, set[str]]]]
 """The recent datagrams of each (stream, sender), mapping sequence number to timestamp and receivers."""
 
 
@@ -33,7 +33,7 @@ class Deliveries:
             stream.number: _HISTORY_LENGTH + 1 + math.ceil(self._on_the_way_s / stream.period_s)
             for stream in plan.streams
         }
-        self._heard: Heard = {}
+        self._heard: RecentDatagrams = {}
 
     def tee(self, emit: Emit) -> Emit:
         """Wrap ``emit`` so that the records passing through it are also tracked."""
@@ -138,7 +138,7 @@ class LiveTraffic:
         next_s = due_s + stream.period_s
         self._loop.call_at(self._clock.real(next_s), partial(self._send, stream, token, next_s))
 
-    def told(self) -> list[dict[str, Any]]:
+    def stream_states(self) -> list[dict[str, Any]]:
         """Return the state of every stream, with its recent deliveries and the switches' member ports."""
         self._traffic.flush()
         now_s = self._clock.now()

@@ -30,13 +30,13 @@ _RESPONSE_TIMEOUT_S = 10.0
 _MESSAGE_SIZE = 1 << 16
 _MAX_HOSTNAME_LENGTH = 64
 _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
-CURE = (
+SANDBOX_HINT = (
     "use a kernel with CONFIG_PID_NS and CONFIG_UTS_NS; in a container, also grant permission to mount "
     "file systems"
 )
 
 
-class Rooms:
+class Sandboxes:
     """The sandboxes of a lab. Each is created when it is first entered."""
 
     def __init__(self, hosts: str) -> None:
@@ -112,7 +112,7 @@ def _receive(warden: socket.socket, count: int) -> list[int]:
         response, descriptors = b"the sandbox process did not respond", []
     if len(descriptors) != count:
         why = response.decode(errors="replace") or "the sandbox process exited"
-        raise HostError(f"cannot run programs on the devices of this lab: {why}", CURE)
+        raise HostError(f"cannot run programs on the devices of this lab: {why}", SANDBOX_HINT)
     return descriptors
 
 

@@ -6,7 +6,7 @@ daemon. Timestamps are those of the event loop.
 
 from __future__ import annotations
 
-from multicast_harness.analysis.observations.model import Impaired
+from multicast_harness.analysis.observations.model import HostDisturbance
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.protocol_records import Journal
 from multicast_harness.engine.netns.recording.clock import Clock
@@ -29,4 +29,4 @@ class LabJournal(Journal):
 
     def lost(self, count: int) -> None:
         """Record that the host dropped frames on their way to the device."""
-        self._emit(Impaired(at_s=self._clock.now(), what="socket", count=count, host=self._device))
+        self._emit(HostDisturbance(at_s=self._clock.now(), what="socket", count=count, host=self._device))

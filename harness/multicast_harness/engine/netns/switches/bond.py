@@ -27,7 +27,7 @@ from multicast_harness.engine.netns.linux.nft import (
     new_table,
     verdict,
 )
-from multicast_harness.engine.netns.switches.passthrough import WithoutTables
+from multicast_harness.engine.netns.switches.passthrough import PassthroughSwitch
 from multicast_harness.plan.types.model import PlanSwitch
 
 _TABLE = "bond"
@@ -35,7 +35,7 @@ _PRIORITY = -300
 _CHAINS = (("in", Hook.PREROUTING, Meta.NFT_META_IIFNAME), ("out", Hook.FORWARD, Meta.NFT_META_OIFNAME))
 
 
-class BondedCables(WithoutTables):
+class BondDriver(PassthroughSwitch):
     """The driver for one bond. It forwards all traffic, and only its set of active links can be changed."""
 
     def __init__(self, bond: PlanSwitch, namespace: int, carrying: Iterable[str]) -> None:

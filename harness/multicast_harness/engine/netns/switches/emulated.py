@@ -18,7 +18,7 @@ from multicast_harness.engine.netns.recording.clock import Clock
 from multicast_harness.engine.netns.recording.journal import LabJournal
 from multicast_harness.engine.netns.switches.data_plane import DataPlane
 from multicast_harness.engine.netns.switches.forwarding import Entry
-from multicast_harness.net.protocols.dialect import Dialect, is_of_a_member
+from multicast_harness.net.protocols.dialect import Dialect, is_report_or_leave
 from multicast_harness.net.protocols.effects import Send, SourceFilter, TableChange
 from multicast_harness.net.protocols.storm_control import PortLimit
 from multicast_harness.net.sockets.bpf import CONTROL_FRAMES
@@ -73,7 +73,7 @@ class EmulatedSwitch(SnoopingDriver):
         for frame in self._tap.frames():
             if frame.port not in self._ports:
                 continue  # untrapped frames appear again on the bridge interface
-            if frame.at_s < self._started_s and is_of_a_member(frame.data):
+            if frame.at_s < self._started_s and is_report_or_leave(frame.data):
                 continue  # sent by a host's stack before it was emulated or muted
             # Process the timers that expired before the frame arrived, however late it is read. If a later
             # timer has already fired, use that time for the frame to keep the records in order.

@@ -36,13 +36,13 @@ from multicast_harness.engine.netns.recording.journal import LabJournal
 from multicast_harness.net.protocols.causes import Cause, CauseKind
 from multicast_harness.net.protocols.dialect import Dialect, never_pruned, read
 from multicast_harness.net.protocols.effects import (
-    EVERY_SOURCE,
+    ANY_SOURCE,
     ForwardingMode,
     SourceFilter,
     Table,
     TableChange,
 )
-from multicast_harness.net.protocols.intents import Intent, heard, intents
+from multicast_harness.net.protocols.intents import Intent, intents, received_entry
 from multicast_harness.net.protocols.port_groups import StaticGroup
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.net.sockets.bpf import CONTROL_FRAMES
@@ -157,7 +157,7 @@ class KernelBridge:
 
         The kernel sends its first query on the next tick.
         """
-        return self._behaviour.standing_querier() is None or self._queried_s > 0
+        return self._behaviour.effective_querier() is None or self._queried_s > 0
 
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
         """Return whether a port is a member of a group for these sources, or does not need to be one."""
@@ -180,7 +180,7 @@ class KernelBridge:
             self._fabric.set_switch_address(self.name, own)
         for port in self._switch.ports:
             options = {
-                "fastleave": int(behaviour.leaves_fast(port.name)),
+                "fastleave": int(behaviour.has_fast_leave(port.name)),
                 "mcast_router": _ROUTER_PORT_PERMANENT
                 if port.name in behaviour.static_router_ports
                 else _ROUTER_PORT_LEARNED,
@@ -290,7 +290,7 @@ class KernelBridge:
                 present=known is not None,
                 port=port,
                 group=group,
-                filter=known or EVERY_SOURCE,
+                filter=known or ANY_SOURCE,
                 cause=_READ,
             ),
             self._loop.now(),
@@ -315,7 +315,7 @@ class KernelBridge:
             if (found := read(frame.data)) is None:
                 continue
             dialect, control = found
-            seen = heard(frame.port, control)
+            seen = received_entry(frame.port, control)
             own = frame.port == BRIDGE
             self._journal.heard(dialect, replace(seen, port="", sent=True) if own else seen, frame.at_s)
             for intent, group in intents(control.message):
@@ -362,7 +362,7 @@ class KernelBridge:
     def _own_addresses(self) -> dict[Dialect, Address]:
         """Return the bridge's own querier addresses. MLD queries require a link-local address."""
         behaviours = (config for config in (self._behaviour, self._mld) if config is not None)
-        queriers = (config.standing_querier() for config in behaviours)
+        queriers = (config.effective_querier() for config in behaviours)
         return {querier.dialect: querier.address for querier in queriers if querier is not None}
 
     def report_drops(self) -> None:

@@ -18,13 +18,13 @@ from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.sockets import frames_received
 from multicast_harness.engine.netns.recording.clock import Clock
 from multicast_harness.engine.netns.recording.journal import LabJournal
-from multicast_harness.engine.netns.switches.vswitchd import CURE, LIMIT_S, BridgeSettings, Vswitchd
+from multicast_harness.engine.netns.switches.vswitchd import LIMIT_S, VERSION_HINT, BridgeSettings, Vswitchd
 from multicast_harness.errors import HostRefusedError
 from multicast_harness.net.protocols.causes import Cause, CauseKind
 from multicast_harness.net.protocols.dialect import Dialect, never_pruned, read
 from multicast_harness.net.protocols.effects import Effect, ForwardingMode, Table, TableChange, Unregistered
 from multicast_harness.net.protocols.election import Election
-from multicast_harness.net.protocols.intents import heard
+from multicast_harness.net.protocols.intents import received_entry
 from multicast_harness.net.protocols.snooping_config import RelayTo, SnoopingConfig
 from multicast_harness.net.sockets.bpf import CONTROL_FRAMES
 from multicast_harness.net.sockets.loop import Loop
@@ -33,9 +33,9 @@ from multicast_harness.net.wire import membership
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import PlanSwitch
 
-TURN_S = 0.01
+CLOCK_STEP_S = 0.01
 """The interval for advancing the daemon's clock and reading its tables, in real seconds."""
-LOOKS_EVERY_S = 0.1
+POLL_INTERVAL_S = 0.1
 """The polling interval at speed 1, where the daemon's clock needs no adjustment."""
 DEFAULT_TABLE_SIZE = 2048
 _ROUTERS = "querier"
@@ -218,7 +218,9 @@ class OpenVSwitch:
             if self._clock.speed != 1 or now >= self._same_until_s:
                 self._request_tables()
                 self._same_until_s = int(now) + 1
-        self._loop.call_at(now + (LOOKS_EVERY_S if self._clock.speed == 1 else TURN_S), self._advance_clock)
+        self._loop.call_at(
+            now + (POLL_INTERVAL_S if self._clock.speed == 1 else CLOCK_STEP_S), self._advance_clock
+        )
 
     def _request_tables(self) -> None:
         """Request the tables, unless snooping is off."""
@@ -236,7 +238,7 @@ class OpenVSwitch:
             self._loop.worst_late_s = max(self._loop.worst_late_s, self._loop.now() - asked_s)
             if answer.error is not None:
                 msg = f"{self.name}: ovs-vswitchd rejected {method}: {answer.error}"
-                raise HostRefusedError(msg, CURE)
+                raise HostRefusedError(msg, VERSION_HINT)
             if method == "mdb/show":
                 found = parse_groups(str(answer.result))
                 now = {(self._ports[number], group): None for number, group in found if number in self._ports}
@@ -293,9 +295,9 @@ class OpenVSwitch:
             if found is None or found[0] not in self._dialects:
                 continue
             dialect, control = found
-            self._journal.heard(dialect, heard(frame.port, control), frame.at_s)
+            self._journal.heard(dialect, received_entry(frame.port, control), frame.at_s)
             if isinstance(control.message, membership.Query) and self._behaviour.snooping:
-                elected = self._elections[dialect].hear(control.source, frame.port, frame.at_s)
+                elected = self._elections[dialect].receive_query(control.source, frame.port, frame.at_s)
                 self._note_queriers(dialect, elected)
         self._request_tables()
 

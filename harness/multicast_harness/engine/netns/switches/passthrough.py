@@ -7,7 +7,7 @@ from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.net.wire.membership import Address
 
 
-class WithoutTables:
+class PassthroughSwitch:
     """A switch driver that ignores all snooping operations. Every port receives every group."""
 
     _socket: NetlinkSocket

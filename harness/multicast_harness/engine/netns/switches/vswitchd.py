@@ -28,7 +28,7 @@ from multicast_harness.engine.netns.links.wiring import BRIDGE
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.switches.json_rpc import JsonRpc
 from multicast_harness.errors import HostError, HostRefusedError, LabError
-from multicast_harness.net.sockets.system_calls import memfd_create, nameless_folder
+from multicast_harness.net.sockets.system_calls import anonymous_tmpfs, memfd_create
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.profiles import DataPlane
 
@@ -42,7 +42,9 @@ TOOLS = {
     "setpriv": "util-linux",
 }
 """The required programs and the Debian packages that provide them."""
-CURE = "use another version of Open vSwitch (3.1 is known to work), or set emulated: on for the switch"
+VERSION_HINT = (
+    "use another version of Open vSwitch (3.1 is known to work), or set emulated: on for the switch"
+)
 """The suggested fix if the installed daemons do not behave as a lab requires."""
 _QUIET = ("-vconsole:warn", "-vsyslog:off", "-vfile:off")
 _DATABASE = "Open_vSwitch"
@@ -114,7 +116,7 @@ class Vswitchd:
     def launch_database(self) -> None:
         """Start ovsdb-server on an empty database."""
         try:
-            files = nameless_folder()
+            files = anonymous_tmpfs()
             self._folder = Path(f"/proc/{os.getpid()}/fd/{files}")
             self._remove = partial(os.close, files)
         except OSError:  # a container's seccomp filter may reject the system call
@@ -128,7 +130,7 @@ class Vswitchd:
             )
         except subprocess.CalledProcessError as error:
             msg = f"{self.name}: ovsdb-tool failed to create the database: {error.stderr.strip()}"
-            raise HostRefusedError(msg, CURE) from error
+            raise HostRefusedError(msg, VERSION_HINT) from error
         except subprocess.TimeoutExpired as error:
             msg = f"{self.name}: timed out after {LIMIT_S:g} s waiting for ovsdb-tool to create the database"
             raise LabError(msg) from error
@@ -155,7 +157,7 @@ class Vswitchd:
         absent = [name for name, _ in self._ports if f" {name} " not in shown]
         if absent:
             msg = f"{self.name}: ovs-vswitchd failed to add port {absent[0]}: {self._last_errors()}"
-            raise HostRefusedError(msg, CURE)
+            raise HostRefusedError(msg, VERSION_HINT)
         self._remove_files()
 
     def configure(self, settings: BridgeSettings) -> None:
@@ -206,7 +208,7 @@ class Vswitchd:
             return JsonRpc(self._folder / socket, f"{self.name}: {program}", LIMIT_S)
         except LabError as error:
             msg = f"{error}; {self._last_errors()}"
-            raise HostRefusedError(msg, CURE) from error
+            raise HostRefusedError(msg, VERSION_HINT) from error
 
     def _environment(self) -> dict[str, str]:
         folder = str(self._folder)
@@ -262,7 +264,7 @@ class Vswitchd:
                     f"{self.name}: ovsdb-server rejected the transaction: {answer['error']}: "
                     f"{answer.get('details', '')}"
                 )
-                raise HostRefusedError(msg, CURE)
+                raise HostRefusedError(msg, VERSION_HINT)
 
     def _await_configured(self) -> None:
         """Wait until ovs-vswitchd has applied all changes. The server blocks (RFC 7047 section 5.2.6)."""

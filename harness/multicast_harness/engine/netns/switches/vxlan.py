@@ -13,7 +13,7 @@ from collections.abc import Callable
 from multicast_harness.engine.netns.linux import messages
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness.engine.netns.switches.passthrough import WithoutTables
+from multicast_harness.engine.netns.switches.passthrough import PassthroughSwitch
 from multicast_harness.plan.types.model import PlanSwitch, PlanVxlan
 from multicast_harness.plan.types.overlays import PORT
 
@@ -21,7 +21,7 @@ _FIRST_INDEX = 100
 """The first index for the bridge and VXLAN device of each port. They stay below the ports' indexes."""
 
 
-class VxlanSwitch(WithoutTables):
+class VxlanSwitch(PassthroughSwitch):
     """All endpoints of one VXLAN, presented as a lab switch. It has no tables and does not snoop."""
 
     def __init__(

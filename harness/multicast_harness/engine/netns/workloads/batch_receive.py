@@ -9,7 +9,7 @@ import ctypes
 import errno
 import socket
 
-AT_ONCE = 256
+BATCH_SIZE = 256
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -44,9 +44,9 @@ class BatchReader:
 
     def __init__(self, size: int) -> None:
         self._size = size
-        self._buffer = ctypes.create_string_buffer(size * AT_ONCE)
-        self._parts = (_Part * AT_ONCE)()
-        self._messages = (_Message * AT_ONCE)()
+        self._buffer = ctypes.create_string_buffer(size * BATCH_SIZE)
+        self._parts = (_Part * BATCH_SIZE)()
+        self._messages = (_Message * BATCH_SIZE)()
         for number, (part, message) in enumerate(zip(self._parts, self._messages, strict=True)):
             part.base, part.length = ctypes.addressof(self._buffer) + number * size, size
             message.header.parts, message.header.part_count = ctypes.addressof(part), 1
@@ -63,7 +63,7 @@ class BatchReader:
         found: list[bytes] = []
         size, failed = self._size, False
         while True:
-            count = _libc.recvmmsg(sock.fileno(), self._messages, AT_ONCE, 0, None)
+            count = _libc.recvmmsg(sock.fileno(), self._messages, BATCH_SIZE, 0, None)
             if count < 0:
                 if failed or ctypes.get_errno() == errno.EAGAIN:
                     return found
@@ -72,5 +72,5 @@ class BatchReader:
             data = self._bytes[: count * size].tobytes()
             places = zip(range(0, len(data), size), self._lengths, strict=False)
             found += [data[start : start + length] for start, length in places]
-            if count < AT_ONCE:
+            if count < BATCH_SIZE:
                 return found

@@ -6,14 +6,14 @@ tool. This is recorded as a result and is not a lab failure.
 
 from __future__ import annotations
 
-from multicast_harness.engine.common.host_programs import Hosted
-from multicast_harness.engine.common.probe_records import Account
+from multicast_harness.engine.common.host_programs import ScheduledProgram
+from multicast_harness.engine.common.probe_records import HostToolRecorder
 from multicast_harness.engine.netns.linux.sockets import overflows
 from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.recording.clock import Clock
-from multicast_harness.net.protocols.probes.program import Ended, Say
+from multicast_harness.net.protocols.probes.program import OutputLine, ProgramExited
 from multicast_harness.net.sockets.driver import Driver
-from multicast_harness.net.sockets.groups import Via
+from multicast_harness.net.sockets.groups import InterfaceSelector
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.sockets.packet import grow_buffer
 from multicast_harness.net.wire.membership import Address
@@ -24,14 +24,14 @@ _OVERFLOW_CHECK_PERIOD = 10
 """The namespace's overflow counter is read from a file, so it is only checked once in this many calls."""
 
 
-class NativePart:
+class BuiltinProbe:
     """One built-in program, run by ``open``, ``start`` and ``interrupt``. ``close`` is safe in any state."""
 
     def __init__(
         self,
-        hosted: Hosted,
+        hosted: ScheduledProgram,
         address: Address,
-        account: Account,
+        account: HostToolRecorder,
         loop: Loop,
         clock: Clock,
         devices: Devices,
@@ -56,7 +56,9 @@ class NativePart:
     def open(self) -> None:
         """Open the sockets, so that datagrams from peers are not rejected before the program starts."""
         with self._devices.enter_host(self._hosted.host):
-            via = Via(index=self._devices.interface_index(self._hosted.host), address=self._address)
+            via = InterfaceSelector(
+                index=self._devices.interface_index(self._hosted.host), address=self._address
+            )
             try:
                 self._driver = Driver(
                     self._hosted.program, self._loop, self._account, via=via, clock=self._clock
@@ -110,5 +112,5 @@ class NativePart:
 
     def _fail(self, error: OSError, message: str) -> None:
         at_s = self._clock.now()
-        self._account(Say(text=f"{message}: {error.strerror}", error=True), at_s)
-        self._account(Ended(status=_FAILED), at_s)
+        self._account(OutputLine(text=f"{message}: {error.strerror}", error=True), at_s)
+        self._account(ProgramExited(status=_FAILED), at_s)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from pathlib import Path
 
-from multicast_harness.errors import unwritten
+from multicast_harness.errors import write_error
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.sockets.packet import Tap
 from multicast_harness.net.wire.pcap import PcapWriter
@@ -20,7 +20,7 @@ class Capture:
         try:
             self._file = path.open("wb")
         except OSError as error:
-            raise unwritten(path, error) from error
+            raise write_error(path, error) from error
         self._writer = PcapWriter(self._file)
         self._tap = Tap(port, outgoing=True)
         self._wall_clock_s = time.time() - time.monotonic()
@@ -31,7 +31,7 @@ class Capture:
             try:
                 self._writer.write(frame.data, frame.at_s + self._wall_clock_s)
             except OSError as error:
-                raise unwritten(self._path, error) from error
+                raise write_error(self._path, error) from error
 
     def close(self) -> None:
         """Write the remaining frames and close the file. Raises HostError if writing fails."""
@@ -43,4 +43,4 @@ class Capture:
             try:
                 self._file.close()
             except OSError as error:
-                raise unwritten(self._path, error) from error
+                raise write_error(self._path, error) from error

@@ -21,11 +21,11 @@ from multicast_harness.engine.netns.switches.kernel_bridge import KernelBridge
 from multicast_harness.engine.netns.workloads.traffic import Traffic
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.settings.hosts import (
-    LearningChance,
-    groups_in,
-    learning,
+    LearningCertainty,
+    count_initial_groups,
+    learning_certainty,
     longest_response_s,
-    may_speak_too_new,
+    may_use_unsupported_version,
     queriers_at_start,
 )
 from multicast_harness.plan.types.model import Cast, PeerKind, Plan, PlanHost, PlanStream, PlanSwitch, Port
@@ -39,7 +39,7 @@ _MAX_FLOODED_JOINS = 30
 Join = tuple[PlanHost, PlanStream]
 
 
-class Joining:
+class InitialJoins:
     """Performs all initial joins of a plan."""
 
     def __init__(
@@ -51,7 +51,7 @@ class Joining:
         self._loop = loop
         self._clock = clock
         self._emit = emit
-        self._groups = groups_in(plan)
+        self._groups = count_initial_groups(plan)
         self._joins: tuple[Join, ...] = tuple(
             (plan.host(node), stream)
             for stream in plan.streams
@@ -128,7 +128,7 @@ class Joining:
                 "the node's firewall may be blocking its outgoing reports"
                 if host.firewall
                 else "the switch does not support the IGMP or MLD version of the node's reports"
-                if may_speak_too_new(self._plan.switch(switch), host, stream.group)
+                if may_use_unsupported_version(self._plan.switch(switch), host, stream.group)
                 else "the switch's group table may be full, or the node's reports may lack the required "
                 "source list"
                 if stream.source_specific
@@ -139,13 +139,14 @@ class Joining:
 
     # --- membership state ---------------------------------------------------------------------------------
 
-    def _learning(self, switch: PlanSwitch, host: PlanHost, stream: PlanStream) -> LearningChance:
-        return learning(switch, host, stream, self._groups)
+    def _learning(self, switch: PlanSwitch, host: PlanHost, stream: PlanStream) -> LearningCertainty:
+        return learning_certainty(switch, host, stream, self._groups)
 
     def _is_certain(self, host: PlanHost, stream: PlanStream) -> bool:
         """Return whether the plan determines, for every switch, if it will learn a membership."""
         return not any(
-            self._learning(switch, host, stream) is LearningChance.POSSIBLE for switch in self._plan.switches
+            self._learning(switch, host, stream) is LearningCertainty.POSSIBLE
+            for switch in self._plan.switches
         )
 
     def _is_known(self, host: PlanHost, stream: PlanStream) -> bool:
@@ -160,7 +161,7 @@ class Joining:
         while waiting:
             name, port = waiting.pop()
             switch = self._plan.switch(name)
-            if self._learning(switch, host, stream) is LearningChance.NEVER:
+            if self._learning(switch, host, stream) is LearningCertainty.NEVER:
                 continue
             if not self._devices.switch(name).knows(stream.group, port, sources):
                 return False
@@ -179,7 +180,7 @@ class Joining:
 
     def _is_reported(self, host: PlanHost, stream: PlanStream) -> bool:
         """Return whether all reports of a join that a kernel bridge would flood have been sent."""
-        if self._learning(self._plan.switch(host.switch), host, stream) is LearningChance.NEVER:
+        if self._learning(self._plan.switch(host.switch), host, stream) is LearningCertainty.NEVER:
             return True
         driver = self._devices.switch(host.switch)
         return not isinstance(driver, KernelBridge) or driver.reported(stream.group, host.port)

@@ -10,28 +10,28 @@ from pathlib import Path
 
 from multicast_harness.analysis.observations.model import Remark
 from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.common.host_programs import Hosted, ProgramRole
+from multicast_harness.engine.common.host_programs import ProgramRole, ScheduledProgram
 from multicast_harness.engine.common.probe_programs import installed_program
-from multicast_harness.engine.common.probe_records import Account
+from multicast_harness.engine.common.probe_records import HostToolRecorder
 from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.recording.clock import Clock
 from multicast_harness.engine.netns.workloads.probe_output import ToolOutput
 from multicast_harness.engine.netns.workloads.probe_process import ToolProcess
-from multicast_harness.net.protocols.probes.program import Ended, Say
+from multicast_harness.net.protocols.probes.program import OutputLine, ProgramExited
 from multicast_harness.net.sockets.loop import Loop
 
-ENDS_WITHIN_S = 3.0
+EXIT_TIMEOUT_S = 3.0
 """How long an interrupted program may take to exit before it is killed."""
 
 
-class SystemPart:
+class InstalledProbe:
     """One installed program, controlled by ``start`` and ``interrupt``. ``close`` is safe in any state."""
 
     def __init__(
         self,
-        hosted: Hosted,
+        hosted: ScheduledProgram,
         argv: tuple[str, ...],
-        account: Account,
+        account: HostToolRecorder,
         loop: Loop,
         clock: Clock,
         devices: Devices,
@@ -75,7 +75,7 @@ class SystemPart:
             return
         self._is_interrupted = True
         self._process.interrupt()
-        self._loop.call_at(self._loop.now() + ENDS_WITHIN_S, self._kill_if_running)
+        self._loop.call_at(self._loop.now() + EXIT_TIMEOUT_S, self._kill_if_running)
 
     def end(self) -> None:
         """Interrupt the program if it has not been interrupted yet."""
@@ -85,7 +85,7 @@ class SystemPart:
         if self._process is not None and self._process.status is None:
             text = (
                 f"killed {self._argv[0]} on {self._hosted.host} because it did not exit within "
-                f"{ENDS_WITHIN_S:g} s of SIGINT"
+                f"{EXIT_TIMEOUT_S:g} s of SIGINT"
             )
             self._emit(Remark(at_s=self._clock.now(), text=text))
             self._process.kill()
@@ -115,7 +115,7 @@ class SystemPart:
     def _on_line(self, line: str, error: bool) -> None:
         at_s = self._clock.now()
         if error or not self._reads:
-            self._account(Say(text=line, error=error), at_s)
+            self._account(OutputLine(text=line, error=error), at_s)
             return
         for event in self._output.feed(line):
             self._account(event, at_s)
@@ -124,7 +124,7 @@ class SystemPart:
         at_s = self._clock.now()
         for event in self._output.close():
             self._account(event, at_s)
-        self._account(Ended(status=status), at_s)
+        self._account(ProgramExited(status=status), at_s)
 
     @staticmethod
     def newly_dropped() -> int:

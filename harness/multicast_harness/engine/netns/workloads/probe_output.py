@@ -13,17 +13,24 @@ from typing import assert_never
 
 from multicast_harness.engine.common.probe_programs import installed_program
 from multicast_harness.ingest.outputs.probes.probe_lines import (
-    AnswerRead,
-    FiguresRead,
-    Joined,
-    NeverAnswered,
-    Pinging,
+    JoinEvent,
+    McFirstStatistics,
+    NoResponse,
+    ParsedReply,
+    ParsedStatistics,
+    PeerStopped,
+    PingStarted,
     ProbeEvent,
-    Received,
-    StoppedWith,
-    Waiting,
+    WaitingForPeer,
 )
-from multicast_harness.net.protocols.probes.program import Answered, Cast, Event, Figures, Join, Say
+from multicast_harness.net.protocols.probes.program import (
+    AnswerReceived,
+    Cast,
+    Event,
+    Join,
+    OutputLine,
+    PeerStatistics,
+)
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.tools import PlanTool
 
@@ -54,8 +61,8 @@ class ToolOutput:
     def feed(self, line: str) -> Iterator[Event]:
         """Yield the events for one line of standard output."""
         events = self._reader.feed(line)
-        if self._keeps_answers or not any(isinstance(event, AnswerRead) for event in events):
-            yield Say(text=line)
+        if self._keeps_answers or not any(isinstance(event, ParsedReply) for event in events):
+            yield OutputLine(text=line)
         yield from self._all(events)
 
     def close(self) -> Iterator[Event]:
@@ -71,43 +78,43 @@ class ToolOutput:
 
     def _events(self, event: ProbeEvent) -> Iterator[Event]:
         match event:
-            case AnswerRead():
+            case ParsedReply():
                 if (peer := _address(event.peer)) is not None:
                     yield self._answered(peer, event)
-            case FiguresRead():
+            case ParsedStatistics():
                 if (peer := _address(event.peer)) is not None:
                     yield self._figures(peer, event)
-            case NeverAnswered():
+            case NoResponse():
                 if (peer := _address(event.peer)) is not None:
-                    yield Figures(peer=peer, cast=Cast.UNICAST, sent=0, received=0)
-                    yield Figures(peer=peer, cast=self._to_all, sent=0, received=0)
-            case Joined():
+                    yield PeerStatistics(peer=peer, cast=Cast.UNICAST, sent=0, received=0)
+                    yield PeerStatistics(peer=peer, cast=self._to_all, sent=0, received=0)
+            case JoinEvent():
                 if (group := _address(event.group)) is not None:
                     source = _address(event.source or "")
                     self._joined = source or group
                     yield Join(group=group, source=source)
-            case Received():
+            case McFirstStatistics():
                 if self._joined is not None:
                     first = 1 if event.datagrams else None
-                    yield Figures(
+                    yield PeerStatistics(
                         peer=self._joined,
                         cast=Cast.MULTICAST,
                         sent=0,
                         received=event.datagrams,
                         first=first,
                     )
-            case Waiting() | Pinging() | StoppedWith():
+            case WaitingForPeer() | PingStarted() | PeerStopped():
                 return
             case _:
                 assert_never(event)
 
-    def _answered(self, peer: Address, read: AnswerRead) -> Answered:
+    def _answered(self, peer: Address, read: ParsedReply) -> AnswerReceived:
         seen = self._seen.setdefault((peer, read.cast), _Seen())
         if read.duplicate:
             seen.duplicates += 1
         elif seen.first is None:
             seen.first = read.sequence
-        return Answered(
+        return AnswerReceived(
             peer=peer,
             cast=read.cast,
             sequence=read.sequence,
@@ -116,9 +123,9 @@ class ToolOutput:
             duplicate=read.duplicate,
         )
 
-    def _figures(self, peer: Address, read: FiguresRead) -> Figures:
+    def _figures(self, peer: Address, read: ParsedStatistics) -> PeerStatistics:
         seen = self._seen.get((peer, read.cast), _Seen())
-        return Figures(
+        return PeerStatistics(
             peer=peer,
             cast=read.cast,
             sent=read.sent,

@@ -14,7 +14,7 @@ import subprocess
 import termios
 from collections.abc import Callable, Sequence
 
-from multicast_harness.engine.netns.linux.error_hints import cure_of
+from multicast_harness.engine.netns.linux.error_hints import hint_for_errno
 from multicast_harness.errors import HostError, HostRefusedError
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.sockets.system_calls import pidfd_open, pidfd_send_signal
@@ -173,7 +173,7 @@ def _launch(argv: Sequence[str], output: int, errors: int) -> subprocess.Popen[b
         )
     except OSError as error:
         msg = f"{argv[0]} could not be started: {error.strerror}"
-        raise HostRefusedError(msg, cure_of(error.errno, f"reinstall {argv[0]}")) from error
+        raise HostRefusedError(msg, hint_for_errno(error.errno, f"reinstall {argv[0]}")) from error
 
 
 def _terminal() -> tuple[int, int]:

@@ -1,8 +1,8 @@
 """Start and stop the probe tools of a lab on their hosts according to the plan.
 
-A tool is either a built-in program that runs on the lab's event loop in scenario time (``NativePart``), or an
-installed program in a separate process (``SystemPart``). ``ToolRecords`` records both. Installed servers are
-started before the scenario begins, so that no request is lost during their startup.
+A tool is either a built-in program that runs on the lab's event loop in scenario time (``BuiltinProbe``), or
+an installed program in a separate process (``InstalledProbe``). ``ToolRecords`` records both. Installed
+servers are started before the scenario begins, so that no request is lost during their startup.
 """
 
 from __future__ import annotations
@@ -10,16 +10,16 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import partial
 
-from multicast_harness.analysis.observations.model import Impaired
+from multicast_harness.analysis.observations.model import HostDisturbance
 from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.common.host_programs import Hosted, ProgramRole, address_of
+from multicast_harness.engine.common.host_programs import ProgramRole, ScheduledProgram, address_of
 from multicast_harness.engine.common.probe_programs import programs_of
 from multicast_harness.engine.common.probe_records import ToolRecords
-from multicast_harness.engine.netns.linux.sockets import SOURCES_OF_A_SOCKET, allow_sources, announce
+from multicast_harness.engine.netns.linux.sockets import MAX_SOURCES_PER_SOCKET, allow_sources, announce
 from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.recording.clock import Clock
-from multicast_harness.engine.netns.workloads.builtin_probe import NativePart
-from multicast_harness.engine.netns.workloads.installed_probe import ENDS_WITHIN_S, SystemPart
+from multicast_harness.engine.netns.workloads.builtin_probe import BuiltinProbe
+from multicast_harness.engine.netns.workloads.installed_probe import EXIT_TIMEOUT_S, InstalledProbe
 from multicast_harness.engine.netns.workloads.installed_programs import command_line
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types.model import Plan
@@ -33,7 +33,7 @@ _LISTENER_GRACE_S = 1.5
 _SLACK_REAL_S = 0.005
 """Extra timing tolerance, in real seconds, for combining a reply with earlier ones in one record."""
 
-Part = NativePart | SystemPart
+Part = BuiltinProbe | InstalledProbe
 
 
 class Probes:
@@ -49,7 +49,7 @@ class Probes:
             ToolRecords(tool, plan.hosts, emit, slack_s=_SLACK_REAL_S * plan.speed, wanted=devices.want)
             for tool in plan.tools
         )
-        self._parts: list[tuple[Hosted, Part]] = []
+        self._parts: list[tuple[ScheduledProgram, Part]] = []
 
     # --- phases -------------------------------------------------------------------------------------------
 
@@ -62,22 +62,22 @@ class Probes:
             for name in tool.parties:
                 with self._devices.enter_host(name):
                     announce(self._plan.host(name).interface)
-                    if tool.version == 4 and len(tool.hosts) > SOURCES_OF_A_SOCKET[4]:
+                    if tool.version == 4 and len(tool.hosts) > MAX_SOURCES_PER_SOCKET[4]:
                         allow_sources(len(tool.hosts))
             for hosted in programs_of(self._plan, tool, self._plan.seed, installed=tool.made is Made.SYSTEM):
                 self._parts.append((hosted, self._part(tool, hosted, records)))
         for hosted, part in self._parts:
-            if isinstance(part, SystemPart) and hosted.role is ProgramRole.SERVER:
+            if isinstance(part, InstalledProbe) and hosted.role is ProgramRole.SERVER:
                 part.start()
                 self._loop.wait_for(part.is_bound, _BIND_TIMEOUT_S, part.unbound)
 
-    def _part(self, tool: PlanTool, hosted: Hosted, records: ToolRecords) -> Part:
+    def _part(self, tool: PlanTool, hosted: ScheduledProgram, records: ToolRecords) -> Part:
         account, devices = records.of(hosted.host), self._devices
         if tool.made is Made.NATIVE:
             address = address_of(self._plan.host(hosted.host), tool)
-            return NativePart(hosted, address, account, self._loop, self._clock, devices)
+            return BuiltinProbe(hosted, address, account, self._loop, self._clock, devices)
         argv = command_line(self._plan, tool, hosted.role, self._plan.host(hosted.host).interface)
-        return SystemPart(hosted, argv, account, self._loop, self._clock, devices, self._emit)
+        return InstalledProbe(hosted, argv, account, self._loop, self._clock, devices, self._emit)
 
     def start(self) -> None:
         """Schedule the start and stop of every program. Servers start first and stop last."""
@@ -90,7 +90,7 @@ class Probes:
             if hosted.role is not ProgramRole.LISTENER and hosted.stop_s < self._plan.duration_s:
                 self._loop.call_at(self._clock.real(hosted.stop_s), part.interrupt)
 
-    def _in_stop_order(self) -> list[tuple[Hosted, Part]]:
+    def _in_stop_order(self) -> list[tuple[ScheduledProgram, Part]]:
         order = list(ProgramRole)
         return sorted(self._parts, key=lambda entry: -order.index(entry[0].role))
 
@@ -113,7 +113,7 @@ class Probes:
         for _, part in self._in_stop_order():
             part.end()
         parts = [part for _, part in self._parts]
-        end_s = self._loop.now() + ENDS_WITHIN_S + _KILL_TIMEOUT_S
+        end_s = self._loop.now() + EXIT_TIMEOUT_S + _KILL_TIMEOUT_S
         self._loop.wait_until(lambda: _have_ended(parts), end_s)
 
     # --- reporting ----------------------------------------------------------------------------------------
@@ -127,7 +127,9 @@ class Probes:
         """Record how many datagrams were dropped since the last call because they were not read in time."""
         for hosted, part in self._parts:
             if lost := part.newly_dropped():
-                self._emit(Impaired(at_s=self._clock.now(), what="socket", count=lost, host=hosted.host))
+                self._emit(
+                    HostDisturbance(at_s=self._clock.now(), what="socket", count=lost, host=hosted.host)
+                )
 
     def close(self) -> None:
         """Close all sockets, and kill all processes."""

@@ -17,13 +17,13 @@ from multicast_harness.net.protocols.dialect import read
 from multicast_harness.net.sockets.bpf import CONTROL_FRAMES
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.sockets.packet import Tap
-from multicast_harness.net.wire.ethernet import is_for
+from multicast_harness.net.wire.ethernet import is_addressed_to
 from multicast_harness.net.wire.membership import Query
 from multicast_harness.plan.resolve.addresses import mac_bytes
 from multicast_harness.plan.types.model import Plan, PlanHost
 
 
-class QueryEars:
+class QuerySniffers:
     """Captures queries on hosts between ``start`` and ``close``."""
 
     def __init__(
@@ -34,7 +34,7 @@ class QueryEars:
         emit: Emit,
         enter_host: Callable[[str], AbstractContextManager[None]],
     ) -> None:
-        self._hosts = tuple(host for host in plan.hosts if host.name in plan.asked_hosts)
+        self._hosts = tuple(host for host in plan.hosts if host.name in plan.query_recording_hosts)
         self._loop = loop
         self._clock = clock
         self._emit = emit
@@ -53,7 +53,7 @@ class QueryEars:
     def _read_queries(self, host: PlanHost, tap: Tap, journal: LabJournal) -> None:
         own = mac_bytes(host.mac)
         for frame in tap.frames():
-            found = read(frame.data) if is_for(own, frame.data) else None
+            found = read(frame.data) if is_addressed_to(own, frame.data) else None
             if found is not None and isinstance(found[1].message, Query):
                 journal.queried(found[0], found[1].message, found[1].source, frame.at_s)
 

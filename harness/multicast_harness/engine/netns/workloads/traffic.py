@@ -17,11 +17,11 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address
 from typing import Protocol
 
-from multicast_harness.analysis.observations.model import Arrived, Impaired, Membership, Sent
+from multicast_harness.analysis.observations.model import Arrived, HostDisturbance, Membership, Sent
 from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.netns.linux.error_hints import cure_of
+from multicast_harness.engine.netns.linux.error_hints import hint_for_errno
 from multicast_harness.engine.netns.linux.sockets import (
-    SOURCES_OF_A_SOCKET,
+    MAX_SOURCES_PER_SOCKET,
     allow_memberships,
     allow_sources,
     announce,
@@ -36,14 +36,14 @@ from multicast_harness.engine.netns.recording.clock import Clock, to_microsecond
 from multicast_harness.engine.netns.workloads.batch_receive import BatchReader
 from multicast_harness.errors import HostRefusedError
 from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT
-from multicast_harness.net.sockets.groups import Target, Via, sockaddr
+from multicast_harness.net.sockets.groups import InterfaceSelector, Target, sockaddr
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.sockets.packet import newly_dropped
 from multicast_harness.net.wire import probe
 from multicast_harness.net.wire.membership import Address
-from multicast_harness.plan.types.devices import choose_cables
+from multicast_harness.plan.types.devices import targets_bond_member
 from multicast_harness.plan.types.model import Cast, Plan, PlanHost, PlanStream
-from multicast_harness.plan.workloads.shared_sockets import together
+from multicast_harness.plan.workloads.shared_sockets import find_socket_sharing_streams
 
 _SO_MEMINFO = 55
 _SENDS_BETWEEN_READS = 8
@@ -63,7 +63,7 @@ class MembershipChanged(Protocol):
         """Handle ``node`` joining or leaving the group of ``stream``."""
 
 
-Ear = tuple[str, Address, int, frozenset[int]]
+ReceiverKey = tuple[str, Address, int, frozenset[int]]
 """The key of a receiving socket: host, address, port, and the streams it accepts (empty means any).
 
 Streams that share a group and port each have their own socket, as separate programs would. Each socket joins
@@ -112,7 +112,7 @@ class Traffic:
         self._streams = {stream.number: stream for stream in plan.streams}
         self._senders: dict[tuple[str, int, int], socket.socket] = {}
         """Keyed by host, IP version and TTL."""
-        self._receivers: dict[Ear, socket.socket] = {}
+        self._receivers: dict[ReceiverKey, socket.socket] = {}
         self._taps: dict[tuple[str, int], socket.socket] = {}
         """Keyed by host and IP version."""
         self._indexes: dict[str, int] = {}
@@ -121,7 +121,7 @@ class Traffic:
         """The streams that each host has asked to join."""
         self._refused: set[tuple[str, int]] = set()
         """The (host, stream) pairs whose join the kernel rejected."""
-        self._together = together(plan.streams)
+        self._together = find_socket_sharing_streams(plan.streams)
         self._of_vxlans = frozenset(vxlan.stream for vxlan in plan.vxlans)
         """The streams whose membership is held by a kernel VXLAN device instead of a socket."""
         self._arrivals: dict[Key, _Arrival] = {}
@@ -129,7 +129,7 @@ class Traffic:
         self._drops: dict[str, int] = {}
         self._payloads: dict[int, bytearray] = {}
         self._addresses: dict[tuple[int, str], tuple[Target, ...]] = {}
-        self._source_port = EPHEMERAL_PORT if choose_cables(plan.impaired_ever) else 0
+        self._source_port = EPHEMERAL_PORT if targets_bond_member(plan.impaired_ever) else 0
         """If a bond hashes on the source port, use the same port as the model."""
         self._reader = BatchReader(_READ_BYTES)
         self.delivered = 0
@@ -169,10 +169,10 @@ class Traffic:
         sock = self._receivers[ear] = open_receiver(address, port, self._indexes[host.name])
         self._loop.watch(sock.fileno(), lambda: self._read_socket(sock, host.name, own))
         count = len(stream.senders)
-        if stream.source_specific and address.version == 4 and count > SOURCES_OF_A_SOCKET[4]:
+        if stream.source_specific and address.version == 4 and count > MAX_SOURCES_PER_SOCKET[4]:
             allow_sources(count)
 
-    def _receiver_key(self, host: PlanHost, stream: PlanStream) -> Ear:
+    def _receiver_key(self, host: PlanHost, stream: PlanStream) -> ReceiverKey:
         """Return the key of the socket on which a host receives a stream."""
         if stream.cast is Cast.UNICAST:
             return host.name, host.unicast_for(stream.group), stream.port, frozenset()
@@ -239,7 +239,7 @@ class Traffic:
         host = self._hosts[node]
         senders = (self._hosts[name].address_for(stream.group) for name in stream.senders)
         sources = senders if stream.source_specific else None
-        via = Via(index=self._indexes[node], address=host.address_for(stream.group))
+        via = InterfaceSelector(index=self._indexes[node], address=host.address_for(stream.group))
         if (ear := self._receiver_key(host, stream)) not in self._receivers:  # step not in the scenario file
             with self._enter(node):
                 self._open_receiver(host, stream)
@@ -251,7 +251,7 @@ class Traffic:
                 return errno.errorcode[errno.ENOBUFS]
             verb = "join" if joined else "leave"
             msg = f"{node} could not {verb} {stream.group}: {error.strerror}"
-            raise HostRefusedError(msg, cure_of(error.errno)) from error
+            raise HostRefusedError(msg, hint_for_errno(error.errno)) from error
         return ""
 
     # --- sending ------------------------------------------------------------------------------------------
@@ -384,7 +384,7 @@ class Traffic:
     def _report_drops(self, key: str, host: str, total: int) -> None:
         if new := total - self._drops.get(key, 0):
             self._drops[key] = total
-            self._emit(Impaired(at_s=self._clock.now(), what="socket", count=new, host=host))
+            self._emit(HostDisturbance(at_s=self._clock.now(), what="socket", count=new, host=host))
 
 
 def _wire_number(index: int) -> int:

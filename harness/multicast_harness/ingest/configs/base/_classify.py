@@ -20,7 +20,7 @@ from multicast_harness.ingest.configs.base._line_rules import (
     Impact,
     Rule,
 )
-from multicast_harness.ingest.configs.base.line_coverage import Clause, Fate, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
 from multicast_harness.ingest.outputs.base.text import Line
 
 _NEGATION = re.compile(r"^(?:no|undo|default) ")
@@ -33,7 +33,7 @@ _REMARK = re.compile(r"(?:access-list \S+ |(?:seq(?:uence)? |rule )?\d+ )?(?:rem
 _SEVERITY = list(Impact)
 
 
-def classify(ledger: Ledger) -> None:
+def classify(ledger: LineCoverage) -> None:
     """Apply the rules to every line that has no status yet."""
     definitions: dict[str, list[Line]] = {}
     authenticates_ports = False
@@ -89,13 +89,15 @@ def _defined_names(clause: Clause) -> tuple[str, ...]:
     return tuple(name.lower() for name in (match["name"], match["alias"]) if name)
 
 
-def _follow_references(ledger: Ledger, definitions: Mapping[str, Sequence[Line]]) -> None:
+def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[Line]]) -> None:
     """Give each definition the impact and the interfaces of the statements that refer to it."""
     for name, lines in definitions.items():
         for line in lines if BUILT_IN.search(name) else ():
             ledger.assess(line, Impact.ON_CHANGE, "built-in policies are not modelled")
     users: dict[str, set[tuple[Impact, tuple[str, ...]]]] = {name: set() for name in definitions}
-    pending = [line for line in ledger.lines if ledger.clauses(line) and ledger.fate(line) is not Fate.USED]
+    pending = [
+        line for line in ledger.lines if ledger.clauses(line) and ledger.fate(line) is not LineStatus.USED
+    ]
     device_wide: set[int] = set()
     while pending:
         line = pending.pop()
@@ -111,7 +113,7 @@ def _follow_references(ledger: Ledger, definitions: Mapping[str, Sequence[Line]]
                     ledger.set_topic(member, AssumptionTopic.MULTICAST_CONTROL)
                 if not subjects:
                     device_wide.add(member.number)
-                    ledger.about_device(member)
+                    ledger.mark_device_wide(member)
                 elif member.number not in device_wide:
                     ledger.about(member, *subjects)
                 pending.append(member)

@@ -17,11 +17,11 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
 """Matches the configuration keywords of IGMP settings and traffic filters."""
-ANOTHER = "a second configuration starts here; put it in a separate file"
+SECOND_CONFIGURATION = "a second configuration starts here; put it in a separate file"
 """The reason for stopping at a second configuration, which would otherwise be merged into the first."""
 
 
-class Fate(StrEnum):
+class LineStatus(StrEnum):
     """The status of a configuration line."""
 
     USED = "used"
@@ -29,10 +29,14 @@ class Fate(StrEnum):
     NOT_UNDERSTOOD = "not understood"
 
 
-def worst(fates: Iterable[Fate]) -> Fate:
+def worst_status(fates: Iterable[LineStatus]) -> LineStatus:
     """Return the status of a line, given the statuses of its parts."""
-    found = {Fate.WITHOUT_INFLUENCE, *fates}
-    return next(fate for fate in (Fate.NOT_UNDERSTOOD, Fate.USED, Fate.WITHOUT_INFLUENCE) if fate in found)
+    found = {LineStatus.WITHOUT_INFLUENCE, *fates}
+    return next(
+        fate
+        for fate in (LineStatus.NOT_UNDERSTOOD, LineStatus.USED, LineStatus.WITHOUT_INFLUENCE)
+        if fate in found
+    )
 
 
 def topic_of_keyword(keyword: str) -> AssumptionTopic | None:
@@ -57,12 +61,12 @@ class Clause:
 
 
 @dataclass(slots=True, kw_only=True)
-class Ledger:
+class LineCoverage:
     """The lines of one text and their statuses."""
 
     source: str
     lines: Sequence[Line]
-    _fates: dict[int, Fate] = field(default_factory=dict)
+    _fates: dict[int, LineStatus] = field(default_factory=dict)
     _notes: dict[int, str] = field(default_factory=dict)
     _follows: dict[int, int] = field(default_factory=dict)
     _subjects: dict[int, dict[str, None]] = field(default_factory=dict)
@@ -70,28 +74,28 @@ class Ledger:
     _impacts: dict[int, Impact] = field(default_factory=dict)
     _topics: dict[int, AssumptionTopic] = field(default_factory=dict)
 
-    def use(self, line: Line, note: str = "") -> None:
+    def mark_used(self, line: Line, note: str = "") -> None:
         """Mark a line as used. ``note`` explains its effect if that is not obvious."""
-        self._fates[line.number] = Fate.USED
+        self._fates[line.number] = LineStatus.USED
         if note:
             self._notes[line.number] = note
 
-    def pass_over(self, line: Line) -> None:
+    def mark_irrelevant(self, line: Line) -> None:
         """Mark a line such as a comment or banner as having no influence, unless it already has a status."""
-        self._fates.setdefault(line.number, Fate.WITHOUT_INFLUENCE)
+        self._fates.setdefault(line.number, LineStatus.WITHOUT_INFLUENCE)
 
-    def doubt(self, line: Line, note: str) -> None:
+    def mark_not_understood(self, line: Line, note: str) -> None:
         """Mark a relevant line as not understood, and record the reason."""
-        self._fates[line.number] = Fate.NOT_UNDERSTOOD
+        self._fates[line.number] = LineStatus.NOT_UNDERSTOOD
         self._notes[line.number] = note
 
-    def note(self, line: Line, fate: Fate, note: str = "") -> None:
+    def note(self, line: Line, fate: LineStatus, note: str = "") -> None:
         """Set the status of a line to ``fate``."""
         self._fates[line.number] = fate
         if note:
             self._notes[line.number] = note
 
-    def follow(self, line: Line, first: Line) -> None:
+    def mark_continuation(self, line: Line, first: Line) -> None:
         """Mark a line as a continuation of ``first``, whose status it shares."""
         self._follows[line.number] = first.number
 
@@ -103,7 +107,7 @@ class Ledger:
         """Return the interfaces that a line configures. A line without any may affect the whole device."""
         return tuple(self._subjects.get(self._follows.get(line.number, line.number), ()))
 
-    def about_device(self, line: Line) -> None:
+    def mark_device_wide(self, line: Line) -> None:
         """Record that a line may affect the whole device, whichever interfaces it was linked to before."""
         self._subjects.pop(line.number, None)
 
@@ -117,16 +121,16 @@ class Ledger:
 
     def assess(self, line: Line, impact: Impact, reason: str) -> None:
         """Record the possible effect of a line that the simulation does not use."""
-        fate = Fate.NOT_UNDERSTOOD if impact is Impact.UNMODELLED else Fate.WITHOUT_INFLUENCE
+        fate = LineStatus.NOT_UNDERSTOOD if impact is Impact.UNMODELLED else LineStatus.WITHOUT_INFLUENCE
         self.note(line, fate, reason)
         self._impacts[line.number] = impact
 
     def impact(self, line: Line) -> Impact:
         """Return the effect that a line may have beyond what the plan represents."""
         fate = self.fate(line)
-        if fate is Fate.WITHOUT_INFLUENCE:
+        if fate is LineStatus.WITHOUT_INFLUENCE:
             return self._impacts.get(self._follows.get(line.number, line.number), Impact.NONE)
-        return Impact.NONE if fate is Fate.USED else Impact.UNMODELLED
+        return Impact.NONE if fate is LineStatus.USED else Impact.UNMODELLED
 
     def set_topic(self, line: Line, topic: AssumptionTopic | None) -> None:
         """Record the topic of the assumption that a line may cause. None keeps the current topic."""
@@ -145,19 +149,19 @@ class Ledger:
         """Whether a parser or a rule has set the status of a line."""
         return self._follows.get(line.number, line.number) in self._fates
 
-    def fate(self, line: Line) -> Fate:
+    def fate(self, line: Line) -> LineStatus:
         """Return the status of a line that is not empty."""
-        return self._fates.get(self._follows.get(line.number, line.number), Fate.NOT_UNDERSTOOD)
+        return self._fates.get(self._follows.get(line.number, line.number), LineStatus.NOT_UNDERSTOOD)
 
-    def __iter__(self) -> Iterator[tuple[Line, Fate, str]]:
+    def __iter__(self) -> Iterator[tuple[Line, LineStatus, str]]:
         """Yield each non-empty line with its status and note."""
         for line in self.lines:
             if line.text.strip():
                 yield line, self.fate(line), self._notes.get(line.number, "")
 
-    def counts(self) -> dict[Fate, int]:
+    def counts(self) -> dict[LineStatus, int]:
         """Return the number of lines with each status."""
-        found = dict.fromkeys(Fate, 0)
+        found = dict.fromkeys(LineStatus, 0)
         for _, fate, _ in self:
             found[fate] += 1
         return found

@@ -14,7 +14,7 @@ from multicast_harness.ingest.configs.base.line_coverage import vlan_subject
 
 Value = bool | int | float | str
 Settings = dict[str, Value]
-USUAL_MTU = 1500
+STANDARD_MTU = 1500
 
 
 class State(StrEnum):
@@ -77,7 +77,7 @@ class Vlan:
 
 
 @dataclass(slots=True, kw_only=True)
-class Routed:
+class RoutedInterface:
     """A layer 3 interface.
 
     ``address`` is an address with its prefix length, or ``none``, ``dhcp`` or ``masked``. It may be
@@ -107,14 +107,14 @@ class Routed:
         return self.name if self.vlan is None else vlan_subject(self.vlan)
 
     @property
-    def asks(self) -> bool:
+    def is_igmp_querier(self) -> bool:
         """Whether it is an IGMP querier: it is up, has an address, runs PIM or IGMP, and IGMP is not off."""
         has_address = self.address != "none" and not self.is_down
         runs = bool(self.pim) or self.runs_igmp
         return runs and has_address and self.settings.get("igmp") is not False
 
     @property
-    def asks_mld(self) -> bool:
+    def is_mld_querier(self) -> bool:
         """Whether it is an MLD querier. MLD queries use the link-local address as their source."""
         return self.runs_mld and self.has_ipv6 and not self.is_down
 
@@ -255,11 +255,11 @@ class Device(Groups):
     """The default MTU for ports that do not set one."""
     header: int = 0
     """The number of bytes that a port MTU includes in addition to the IP packet."""
-    packet: int = USUAL_MTU
+    packet: int = STANDARD_MTU
     """The largest IP packet that ports forward if no MTU is configured."""
     vlans: dict[int, Vlan] = field(default_factory=dict)
     mld: Groups = field(default_factory=Groups)
-    routed: dict[str, Routed] = field(default_factory=dict)
+    routed: dict[str, RoutedInterface] = field(default_factory=dict)
     ports: dict[str, Port] = field(default_factory=dict)
     lags: dict[str, Port] = field(default_factory=dict)
     bridges: dict[str, Bridge] = field(default_factory=dict)
@@ -280,7 +280,7 @@ class Device(Groups):
         """Return a port, creating it if necessary."""
         return self.ports.setdefault(name, Port(name=name))
 
-    def longest_packet(self, port: Port | None = None) -> int:
+    def max_packet_size(self, port: Port | None = None) -> int:
         """Return the size of the largest packet that a port forwards, or the default if no port is given."""
         own = (
             None if port is None else port.mtu or (self.lags[port.lag].mtu if port.lag in self.lags else None)

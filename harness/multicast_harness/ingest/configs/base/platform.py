@@ -7,8 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
-from multicast_harness.ingest.configs.base.model import USUAL_MTU, Device
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness.ingest.configs.base.model import STANDARD_MTU, Device
 
 FRAME_HEADER = 18
 """The bytes of header and checksum in an MTU that is given as a frame size (IEEE 802.3 clause 3)."""
@@ -28,12 +28,12 @@ class Platform:
 
     name: str
     title: str
-    read: Callable[[Ledger, Device], None]
+    read: Callable[[LineCoverage, Device], None]
     marks: tuple[str, ...]
     profile: str = ""
     names_vlans: bool = False
     header: int = 0
-    packet: int = USUAL_MTU
+    packet: int = STANDARD_MTU
 
     @cached_property
     def _patterns(self) -> tuple[re.Pattern[str], ...]:
@@ -41,7 +41,7 @@ class Platform:
             re.compile(rf"^{_PROMPT}[^\S\n]*(?:{mark})", re.MULTILINE | re.IGNORECASE) for mark in self.marks
         )
 
-    def likeness(self, text: str) -> int:
+    def match_score(self, text: str) -> int:
         """Return a score for how closely a text matches this platform, or 0 if nothing matches."""
         found = 0
         for weight, pattern in zip((_CONCLUSIVE_WEIGHT, 3, 1), self._patterns, strict=False):

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from multicast_harness.ingest.configs.base.model import Device, Port
-from multicast_harness.ingest.configs.base.vlan_ranges import ranges
+from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges
 
 _NUMBERED = re.compile(r"(?P<before>(?:.{0,60}\D)?)(?P<number>\d{1,5})")
 _LAG = re.compile(r"lag|trk|port-channel", re.IGNORECASE)
@@ -17,7 +17,7 @@ _MAX_PORTS = 200
 """The maximum number of ports in a range. No slot has more."""
 
 
-def span(first: str, last: str) -> list[str] | None:
+def expand_port_range(first: str, last: str) -> list[str] | None:
     """Return the ports from ``first`` to ``last``, or None if they do not form a valid range."""
     start, end = _NUMBERED.fullmatch(first), _NUMBERED.fullmatch(last)
     if start is None or end is None or end["before"].lower() not in {"", start["before"].lower()}:
@@ -28,7 +28,7 @@ def span(first: str, last: str) -> list[str] | None:
     return [f"{start['before']}{number}" for number in numbers]
 
 
-def listed(text: str) -> list[str] | None:
+def parse_port_list(text: str) -> list[str] | None:
     """Expand a port list with commas and dashes. Return None if it is invalid.
 
     A bare number inherits the slot of the preceding port.
@@ -38,7 +38,7 @@ def listed(text: str) -> list[str] | None:
     for part in text.replace(" ", "").split(","):
         first, _, last = part.partition("-")
         first = slot + first if first.isdigit() else first
-        ports = span(first, last or first)
+        ports = expand_port_range(first, last or first)
         if ports is None:
             return None
         found.extend(ports)
@@ -58,7 +58,7 @@ def remove(known: list[str], ports: Iterable[str]) -> None:
     known[:] = [port for port in known if port not in gone]
 
 
-def written(ports: Iterable[str]) -> str:
+def format_port_list(ports: Iterable[str]) -> str:
     """Format ports as a list of ranges, such as ``1/1/1-4, lag 3``."""
     runs: list[tuple[str, int, int]] = []
     for port in ports:
@@ -74,7 +74,7 @@ def written(ports: Iterable[str]) -> str:
     )
 
 
-def carry_vlans(device: Device) -> None:
+def derive_port_vlans(device: Device) -> None:
     """Derive the VLANs of each port and LAG from the port lists of the VLANs."""
     tagged: dict[str, list[int]] = {}
     untagged: dict[str, list[int]] = {}
@@ -101,11 +101,11 @@ def _add(device: Device, name: str) -> None:
 
 def _carry(port: Port, tagged: Sequence[int], untagged: Sequence[int]) -> None:
     if len(untagged) > 1:
-        port.settings["untagged_vlans"] = ranges(untagged)
+        port.settings["untagged_vlans"] = format_ranges(untagged)
     if not set(tagged).isdisjoint(untagged):
         port.settings["native_tagged"] = True
     if tagged:
-        port.mode, port.allowed = "trunk", ranges((*tagged, *untagged))
+        port.mode, port.allowed = "trunk", format_ranges((*tagged, *untagged))
         port.native = untagged[-1] if untagged else port.native
     elif untagged:
         port.mode, port.vlan = "access", untagged[-1]

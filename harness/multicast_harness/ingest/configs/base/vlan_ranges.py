@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-LAST_VLAN = 4094
+MAX_VLAN_ID = 4094
 _LIST = re.compile(r"\d{1,4}(?: ?(?:-|to) ?\d{1,4})?(?:[ ,]+\d{1,4}(?: ?(?:-|to) ?\d{1,4})?)*")
 
 
@@ -17,13 +17,13 @@ def vlans(text: str) -> tuple[int, ...] | None:
     found: set[int] = set()
     for first, last in re.findall(r"(\d+)(?: ?(?:-|to) ?(\d+))?", text):
         numbers = range(int(first), int(last or first) + 1)
-        if not numbers or numbers[0] < 1 or numbers[-1] > LAST_VLAN:
+        if not numbers or numbers[0] < 1 or numbers[-1] > MAX_VLAN_ID:
             return None
         found.update(numbers)
     return tuple(sorted(found))
 
 
-def ranges(numbers: Iterable[int]) -> str:
+def format_ranges(numbers: Iterable[int]) -> str:
     """Format numbers as a list of ranges, such as ``1-4,7``."""
     parts: list[tuple[int, int]] = []
     for number in sorted(set(numbers)):

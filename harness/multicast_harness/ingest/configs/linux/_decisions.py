@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger, worst
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus, worst_status
 from multicast_harness.ingest.outputs.base.text import Line
 
 UNKNOWN_TEXT = "this text is not part of a known host configuration"
@@ -50,7 +50,7 @@ class Decision:
     """The status of one line, and the interfaces that it configures."""
 
     line: Line
-    fate: Fate = Fate.WITHOUT_INFLUENCE
+    fate: LineStatus = LineStatus.WITHOUT_INFLUENCE
     note: str = ""
     interfaces: dict[str, None] = field(default_factory=dict)
     is_host_wide: bool = False
@@ -59,40 +59,40 @@ class Decision:
     """The effect of changing a line that has no influence on a working network."""
     conditions: list[tuple[Callable[[], bool], str]] = field(default_factory=list)
 
-    def add(self, fate: Fate, note: str = "") -> None:
+    def add(self, fate: LineStatus, note: str = "") -> None:
         """Record the status of one part of the line."""
-        if fate is not self.fate and worst((fate, self.fate)) is fate:
+        if fate is not self.fate and worst_status((fate, self.fate)) is fate:
             self.fate, self.note = fate, note
         elif fate is self.fate:
             self.note = self.note or note
 
-    def matters_on_change(self, reason: str) -> Fate:
+    def matters_on_change(self, reason: str) -> LineStatus:
         """Record that the line is harmless on a working network, but that changing it may not be."""
         self.impact = Impact.ON_CHANGE
-        self.add(Fate.WITHOUT_INFLUENCE, reason)
-        return Fate.WITHOUT_INFLUENCE
+        self.add(LineStatus.WITHOUT_INFLUENCE, reason)
+        return LineStatus.WITHOUT_INFLUENCE
 
     def matters_for_routing(self) -> None:
         """Record that the line affects only traffic between subnets."""
         if self.impact is Impact.NONE:
             self.impact = Impact.ROUTING
-            self.add(Fate.WITHOUT_INFLUENCE, _ROUTING_REASON)
+            self.add(LineStatus.WITHOUT_INFLUENCE, _ROUTING_REASON)
 
     def doubt_if(self, condition: Callable[[], bool], reason: str) -> None:
         """Mark the line as not understood if ``condition`` holds once all files are parsed."""
         self.conditions.append((condition, reason))
 
-    def write(self, ledger: Ledger) -> None:
+    def write(self, ledger: LineCoverage) -> None:
         """Enter the decision in the ledger."""
         for condition, reason in self.conditions:
             if condition():
-                self.add(Fate.NOT_UNDERSTOOD, reason)
-        if self.fate is Fate.NOT_UNDERSTOOD and not self.note:
+                self.add(LineStatus.NOT_UNDERSTOOD, reason)
+        if self.fate is LineStatus.NOT_UNDERSTOOD and not self.note:
             reasons = (reason for pattern, reason in _REASONS if pattern.search(self.line.text[:400]))
             self.note = next(reasons, _DEFAULT_REASON)
         if _GATEWAY.match(self.line.text):
             self.matters_for_routing()
-        if self.fate is Fate.WITHOUT_INFLUENCE and self.impact is not Impact.NONE:
+        if self.fate is LineStatus.WITHOUT_INFLUENCE and self.impact is not Impact.NONE:
             ledger.assess(self.line, self.impact, self.note)
         else:
             ledger.note(self.line, self.fate, self.note)
@@ -100,11 +100,11 @@ class Decision:
             ledger.about(self.line, *self.interfaces)
 
 
-def used_if(is_stored: bool) -> Fate:
+def used_if(is_stored: bool) -> LineStatus:
     """Return the status of a setting that matters: it is either stored or not understood."""
-    return Fate.USED if is_stored else Fate.NOT_UNDERSTOOD
+    return LineStatus.USED if is_stored else LineStatus.NOT_UNDERSTOOD
 
 
-def harmless_if(is_harmless: object) -> Fate:
+def harmless_if(is_harmless: object) -> LineStatus:
     """Return the status of a setting that is not stored: it is harmless only if a rule matched."""
-    return Fate.WITHOUT_INFLUENCE if is_harmless else Fate.NOT_UNDERSTOOD
+    return LineStatus.WITHOUT_INFLUENCE if is_harmless else LineStatus.NOT_UNDERSTOOD

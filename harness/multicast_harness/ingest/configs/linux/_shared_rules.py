@@ -8,10 +8,10 @@ from __future__ import annotations
 import re
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.linux._decisions import harmless_if, used_if
-from multicast_harness.ingest.configs.linux.bonds import take_bond
-from multicast_harness.ingest.configs.linux.bridge_settings import switch, whole
+from multicast_harness.ingest.configs.linux.bonds import parse_bond_setting
+from multicast_harness.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
 from multicast_harness.ingest.configs.linux.links import Host, Link
 
 _HARMLESS_BOND = re.compile(
@@ -32,31 +32,31 @@ _AGEING = frozenset({"ageing", "ageingtime", "agingtime", "ageingtimesec", "gcin
 _MULTICAST = {4: ip_network("224.0.0.0/4"), 6: ip_network("ff00::/8")}
 
 
-def bond_option(link: Link, name: str, value: str) -> Fate:
+def bond_option(link: Link, name: str, value: str) -> LineStatus:
     """Store a bond option under any of its spellings, and return its status."""
-    if take_bond(link.bond, name, value):
-        return Fate.USED
+    if parse_bond_setting(link.bond, name, value):
+        return LineStatus.USED
     return harmless_if(_HARMLESS_BOND.fullmatch(f"{_letters(name)}={value.lower()}"))
 
 
-def bridge_option(host: Host, link: Link, name: str, value: str) -> Fate:
+def bridge_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
     """Return the status of a bridge or port option that concerns neither multicast nor VLANs."""
     name = _letters(name)
     if name in {"stp", "stpstate"}:
-        link.bridge["stp"] = switch(value) is not False
-        return used_if(switch(value) is not None)
+        link.bridge["stp"] = parse_boolean(value) is not False
+        return used_if(parse_boolean(value) is not None)
     if _STP_PARAMETER.fullmatch(name):
         return host.decision.matters_on_change("spanning tree on hosts is not modelled")
     return harmless_if(name in _AGEING)
 
 
-def route(host: Host, destination: str) -> Fate:
+def route(host: Host, destination: str) -> LineStatus:
     """Return the status of a static route. It matters if it covers multicast or a directly attached host."""
     try:
         network = ip_network("0.0.0.0/0" if destination == "default" else destination, strict=False)
     except ValueError:
         host.decision.is_host_wide = True
-        return Fate.NOT_UNDERSTOOD
+        return LineStatus.NOT_UNDERSTOOD
     host.decision.matters_for_routing()
     if network.prefixlen:
         host.decision.is_host_wide = True
@@ -64,15 +64,15 @@ def route(host: Host, destination: str) -> Fate:
             lambda: _diverts(host, network),
             "this route can divert cluster traffic, and routes are not modelled",
         )
-    return Fate.WITHOUT_INFLUENCE
+    return LineStatus.WITHOUT_INFLUENCE
 
 
-def mac_address(host: Host) -> Fate:
+def mac_address(host: Host) -> LineStatus:
     """Return the status of a MAC address, which can select the hardware that a configuration applies to."""
     return host.decision.matters_on_change("MAC addresses and hardware matching are not modelled")
 
 
-def take_vlans(link: Link, value: str) -> bool:
+def parse_vlan_list(link: Link, value: str) -> bool:
     """Store NetworkManager's VLAN list, such as ``10-20, 1 pvid untagged``.
 
     Return False if a VLAN is untagged in only one direction, which cannot be stored.
@@ -80,7 +80,7 @@ def take_vlans(link: Link, value: str) -> bool:
     entries = [part.split() for part in re.split("[,;]", value) if part.strip()]
     for vlan, *flags in entries:
         if "pvid" in flags:
-            link.pvid = whole(vlan)
+            link.pvid = parse_unsigned(vlan)
         else:
             link.vlan_lists.append(vlan)
     return all(sorted(flags) in ([], ["pvid", "untagged"]) for _, *flags in entries)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from multicast_harness.ingest.configs.base.model import Settings
-from multicast_harness.ingest.configs.linux.bridge_settings import whole
+from multicast_harness.ingest.configs.linux.bridge_settings import parse_unsigned
 
 _MODES = (
     "balance-rr",
@@ -28,7 +28,7 @@ def bond_mode(text: str) -> str:
     return "lacp" if mode == "802.3ad" else mode
 
 
-def take_bond(settings: Settings, name: str, value: str) -> bool:
+def parse_bond_setting(settings: Settings, name: str, value: str) -> bool:
     """Store a bond setting, whose name may use hyphens or underscores. Return False if it is unknown.
 
     ``resend_igmp`` is the number of times that reports are resent after a failover. ``miimon`` is the link
@@ -49,7 +49,7 @@ def take_bond(settings: Settings, name: str, value: str) -> bool:
         case "miimon" | "mii_monitor_interval" | "miimonitorsec" if time := _TIME.fullmatch(value):
             is_seconds = time["unit"] in {"s", "sec"} or (not time["unit"] and name == "miimonitorsec")
             settings["miimon"] = round(float(time["number"]) * (1000 if is_seconds else 1))
-        case "min_links" | "resend_igmp" if (number := whole(value)) is not None:
+        case "min_links" | "resend_igmp" if (number := parse_unsigned(value)) is not None:
             settings[name] = number
         case _:
             return False

@@ -21,20 +21,20 @@ _ROUTER = {
 }
 
 
-def switch(text: str) -> bool | None:
+def parse_boolean(text: str) -> bool | None:
     """Parse a boolean such as ``yes`` or ``off``. Return None if the text is not a boolean."""
     word = text.lower()
     return True if word in _YES else False if word in _NO else None
 
 
-def whole(text: str) -> int | None:
+def parse_unsigned(text: str) -> int | None:
     """Parse an unsigned integer. Return None if the text is invalid."""
     return int(text) if text.isascii() and text.isdigit() and len(text) < 12 else None
 
 
-def hundredths(text: str) -> Value | None:
+def parse_centiseconds(text: str) -> Value | None:
     """Convert hundredths of a second to seconds. Return None if the text is invalid."""
-    number = whole(text)
+    number = parse_unsigned(text)
     if number is None:
         return None
     return number // 100 if number % 100 == 0 else number / 100
@@ -45,40 +45,40 @@ def _router(text: str) -> Value | None:
 
 
 _BRIDGE: dict[str, tuple[str, Callable[[str], Value | None]]] = {
-    "snooping": ("snooping", switch),
-    "querier": ("querier", switch),
-    "query_use_ifaddr": ("query_use_ifaddr", switch),
-    "vlan_snooping": ("vlan_snooping", switch),
+    "snooping": ("snooping", parse_boolean),
+    "querier": ("querier", parse_boolean),
+    "query_use_ifaddr": ("query_use_ifaddr", parse_boolean),
+    "vlan_snooping": ("vlan_snooping", parse_boolean),
     "router": ("router", _router),
-    "igmp_version": ("igmp_version", whole),
-    "mld_version": ("mld_version", whole),
-    "hash_max": ("hash_max", whole),
-    "last_member_count": ("last_member_count", whole),
-    "startup_query_count": ("startup_count", whole),
-    "query_interval": ("query_interval", hundredths),
-    "query_response_interval": ("max_response", hundredths),
-    "last_member_interval": ("last_member_interval", hundredths),
-    "membership_interval": ("membership_interval", hundredths),
-    "querier_interval": ("other_querier_interval", hundredths),
-    "startup_query_interval": ("startup_interval", hundredths),
+    "igmp_version": ("igmp_version", parse_unsigned),
+    "mld_version": ("mld_version", parse_unsigned),
+    "hash_max": ("hash_max", parse_unsigned),
+    "last_member_count": ("last_member_count", parse_unsigned),
+    "startup_query_count": ("startup_count", parse_unsigned),
+    "query_interval": ("query_interval", parse_centiseconds),
+    "query_response_interval": ("max_response", parse_centiseconds),
+    "last_member_interval": ("last_member_interval", parse_centiseconds),
+    "membership_interval": ("membership_interval", parse_centiseconds),
+    "querier_interval": ("other_querier_interval", parse_centiseconds),
+    "startup_query_interval": ("startup_interval", parse_centiseconds),
 }
 _PORT: dict[str, tuple[str, Callable[[str], Value | None]]] = {
     "router": ("router", _router),
-    "fast_leave": ("fast_leave", switch),
-    "fastleave": ("fast_leave", switch),
-    "flood": ("flood_unknown", switch),
-    "to_unicast": ("multicast_to_unicast", switch),
-    "max_groups": ("max_groups", whole),
+    "fast_leave": ("fast_leave", parse_boolean),
+    "fastleave": ("fast_leave", parse_boolean),
+    "flood": ("flood_unknown", parse_boolean),
+    "to_unicast": ("multicast_to_unicast", parse_boolean),
+    "max_groups": ("max_groups", parse_unsigned),
 }
 _IDLE = frozenset({"hash_elasticity", "stats_enabled", "stats"})
 
 
-def take_bridge(settings: Settings, name: str, value: str, *, in_seconds: bool = False) -> bool:
+def parse_bridge_setting(settings: Settings, name: str, value: str, *, in_seconds: bool = False) -> bool:
     """Store a bridge setting. Return False if the name or the value is not recognised."""
     return _take(_BRIDGE, settings, name, value, in_seconds=in_seconds)
 
 
-def take_port(settings: Settings, name: str, value: str) -> bool:
+def parse_port_setting(settings: Settings, name: str, value: str) -> bool:
     """Store a bridge port setting. Return False if the name or the value is not recognised."""
     return _take(_PORT, settings, name, value)
 
@@ -97,7 +97,7 @@ def _take(
     if name not in known:
         return False
     called, read = known[name]
-    found = whole(value) if in_seconds and read is hundredths else read(value)
+    found = parse_unsigned(value) if in_seconds and read is parse_centiseconds else read(value)
     if found is None:
         return False
     settings[called] = found

@@ -12,10 +12,10 @@ from pathlib import Path
 
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger, worst
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus, worst_status
 from multicast_harness.ingest.configs.base.model import Cluster, ClusterNode, Ring
 from multicast_harness.ingest.configs.linux._decisions import harmless_if, used_if
-from multicast_harness.ingest.configs.linux.bridge_settings import whole
+from multicast_harness.ingest.configs.linux.bridge_settings import parse_unsigned
 from multicast_harness.ingest.configs.linux.links import Host, is_group
 from multicast_harness.ingest.outputs.base.text import Line
 from multicast_harness.net.protocols.totem.group import group_of
@@ -86,7 +86,7 @@ def read_corosync(host: Host, lines: Sequence[Line]) -> None:
     devices = [device.last("model") for quorum in root.named("quorum") for device in quorum.named("device")]
     cluster = _cluster(config, is_set="transport" in totem)
     cluster.rrp_mode = totem.get("rrp_mode", "")
-    cluster.token_ms = whole(totem.get("token", ""))
+    cluster.token_ms = parse_unsigned(totem.get("token", ""))
     cluster.qdevice = next((model.value for model in devices if model is not None), "")
     cluster.nodes = list(_nodes(root)) or [ClusterNode(address=node.address) for node in config.nodes]
     version = 6 if totem.get("ip_version") == "ipv6" else 4
@@ -102,41 +102,41 @@ def _take(host: Host, lines: Sequence[Line], cluster: Cluster) -> None:
         return
     for line in lines:
         if line.text.strip():
-            host.ledger.doubt(
+            host.ledger.mark_not_understood(
                 line, "the input contains a second cluster configuration; only the first is used"
             )
 
 
-def _corosync_lines(ledger: Ledger, lines: Sequence[Line], root: Section) -> None:
+def _corosync_lines(ledger: LineCoverage, lines: Sequence[Line], root: Section) -> None:
     for line in lines:
         if line.text.strip() == "}" or line.text.lstrip().startswith("#"):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
     waiting = [("", root)]
     for path, section in waiting:
         waiting.extend((f"{path}{below.name}.", below) for below in section.sections)
         if path:
             is_used = section.name in _USED_SECTIONS
-            ledger.note(lines[section.line - 1], Fate.USED if is_used else Fate.WITHOUT_INFLUENCE)
+            ledger.note(lines[section.line - 1], LineStatus.USED if is_used else LineStatus.WITHOUT_INFLUENCE)
         for entry in section.entries:
             setting, line = f"{path}{entry.key}={entry.value}", lines[entry.line - 1]
             if _USED.fullmatch(setting):
-                ledger.use(line)
+                ledger.mark_used(line)
             elif _HARMLESS.fullmatch(setting):
-                ledger.pass_over(line)
+                ledger.mark_irrelevant(line)
             elif _ON_CHANGE.fullmatch(setting):
                 ledger.assess(line, Impact.ON_CHANGE, _NOT_MODELLED)
             else:
-                ledger.doubt(line, _NOT_MODELLED)
+                ledger.mark_not_understood(line, _NOT_MODELLED)
 
 
 def _entries(root: Section, name: str) -> dict[str, str]:
     return {entry.key: entry.value for section in root.named(name) for entry in section.entries}
 
 
-def _report_problems(ledger: Ledger, lines: Sequence[Line], problems: Iterable[Problem]) -> None:
+def _report_problems(ledger: LineCoverage, lines: Sequence[Line], problems: Iterable[Problem]) -> None:
     for problem in problems:
         if 0 < problem.line <= len(lines):
-            ledger.doubt(lines[problem.line - 1], problem.message)
+            ledger.mark_not_understood(lines[problem.line - 1], problem.message)
 
 
 def _cluster(config: ClusterConfig, *, is_set: bool) -> Cluster:
@@ -155,8 +155,8 @@ def _nodes(root: Section) -> Iterator[ClusterNode]:
         values = {entry.key: entry.value for entry in section.entries}
         yield ClusterNode(
             name=values.get("name", ""),
-            number=whole(values.get("nodeid", "")),
-            votes=whole(values.get("quorum_votes", "")),
+            number=parse_unsigned(values.get("nodeid", "")),
+            votes=parse_unsigned(values.get("quorum_votes", "")),
             address=values.get("ring0_addr", ""),
             altname=values.get("ring1_addr", ""),
         )
@@ -167,13 +167,13 @@ def _rings(root: Section) -> Iterator[Ring]:
     found: dict[int, Ring] = {}
     for section in (interface for totem in root.named("totem") for interface in totem.named("interface")):
         values = {entry.key: entry.value for entry in section.entries}
-        number = whole(values.get("ringnumber", values.get("linknumber", "0"))) or 0
+        number = parse_unsigned(values.get("ringnumber", values.get("linknumber", "0"))) or 0
         found[number] = Ring(
             number=number,
             net=values.get("bindnetaddr", ""),
             group="broadcast" if values.get("broadcast") == "yes" else values.get("mcastaddr", ""),
-            port=whole(values.get("mcastport", "")),
-            ttl=whole(values.get("ttl", "")),
+            port=parse_unsigned(values.get("mcastport", "")),
+            ttl=parse_unsigned(values.get("ttl", "")),
         )
     for section in (node for nodelist in root.named("nodelist") for node in nodelist.named("node")):
         for match in (_RING.match(entry.key) for entry in section.entries):
@@ -207,14 +207,14 @@ def _with_groups(config: ClusterConfig, rings: list[Ring], version: int = 4) -> 
 # --- cman ---------------------------------------------------------------------------------------------------
 
 
-def _without_title(ledger: Ledger, lines: Sequence[Line]) -> Sequence[Line]:
+def _without_title(ledger: LineCoverage, lines: Sequence[Line]) -> Sequence[Line]:
     """Return the lines of the XML document, and account for any title or comment that was added above it."""
     start = next((index for index, line in enumerate(lines) if line.text.lstrip().startswith("<")), 0)
     for line in lines[:start]:
         if line.text.lstrip().startswith("#"):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         elif line.text.strip():
-            ledger.doubt(line, "this line is outside the XML document")
+            ledger.mark_not_understood(line, "this line is outside the XML document")
     return lines[start:]
 
 
@@ -228,7 +228,7 @@ def read_cman(host: Host, lines: Sequence[Line]) -> None:
     except ScenarioError as error:
         for line in lines:
             if line.text.strip():
-                host.ledger.doubt(line, "the file is not valid XML")
+                host.ledger.mark_not_understood(line, "the file is not valid XML")
         _report_problems(host.ledger, lines, error.problems)
         return
     config = cluster_conf.examine(root, _FILE, problems)
@@ -242,11 +242,11 @@ def read_cman(host: Host, lines: Sequence[Line]) -> None:
     totem = next(root.find("totem"), None)
     cluster = _cluster(config, is_set="transport" in attributes)
     if totem is not None:
-        cluster.token_ms = whole(totem.attributes.get("token", ""))
+        cluster.token_ms = parse_unsigned(totem.attributes.get("token", ""))
         cluster.rrp_mode = totem.attributes.get("rrp_mode", "")
     cluster.qdevice = "disk" if next(root.find("quorumd"), None) is not None else ""
     cluster.nodes = [_node(clusternode) for clusternode in root.find("clusternode")]
-    port = whole(attributes.get("port", ""))
+    port = parse_unsigned(attributes.get("port", ""))
     rings = [Ring(number=0, port=port, group="broadcast" if config.broadcast else "")]
     if any(node.altname for node in cluster.nodes):
         rings.append(Ring(number=1))
@@ -254,13 +254,13 @@ def read_cman(host: Host, lines: Sequence[Line]) -> None:
         element = None if cman is None else next(cman.find(name), None)
         if element is not None:
             ring.group = ring.group or element.attributes.get("addr", "")
-            ring.ttl = whole(element.attributes.get("ttl", ""))
-            ring.port = whole(element.attributes.get("port", "")) or ring.port
+            ring.ttl = parse_unsigned(element.attributes.get("ttl", ""))
+            ring.port = parse_unsigned(element.attributes.get("port", "")) or ring.port
     cluster.rings = _with_groups(config, rings)
     _take(host, lines, cluster)
 
 
-def _element_fates(root: Element) -> Iterator[tuple[int, Fate]]:
+def _element_fates(root: Element) -> Iterator[tuple[int, LineStatus]]:
     """Yield the line number and the status of each element."""
     waiting = [(root, False)]
     for element, is_inside_harmless in waiting:
@@ -273,21 +273,21 @@ def _element_fates(root: Element) -> Iterator[tuple[int, Fate]]:
             yield element.line, used_if(all(map(known.fullmatch, element.attributes)))
 
 
-def _element_lines(ledger: Ledger, lines: Sequence[Line], root: Element) -> None:
+def _element_lines(ledger: LineCoverage, lines: Sequence[Line], root: Element) -> None:
     """Record the status of each line. A continuation of a start tag has the status of the tag's line."""
-    fates: dict[int, Fate] = {}
+    fates: dict[int, LineStatus] = {}
     for number, fate in _element_fates(root):
-        fates[number] = worst((fate, fates.get(number, fate)))
+        fates[number] = worst_status((fate, fates.get(number, fate)))
     text = _COMMENT.sub(lambda comment: "\n" * comment[0].count("\n"), "\n".join(line.text for line in lines))
     above: Line | None = None
     for number, (line, code) in enumerate(zip(lines, text.split("\n"), strict=True), 1):
         if above is not None and number not in fates and code.partition("<")[0].strip():
-            ledger.follow(line, above)
+            ledger.mark_continuation(line, above)
             continue
-        fate = fates.get(number, Fate.WITHOUT_INFLUENCE)
+        fate = fates.get(number, LineStatus.WITHOUT_INFLUENCE)
         if above is not None and "=" in code.partition("<")[0]:
-            fate = worst((fate, ledger.fate(above)))
-        ledger.note(line, fate, _NOT_MODELLED if fate is Fate.NOT_UNDERSTOOD else "")
+            fate = worst_status((fate, ledger.fate(above)))
+        ledger.note(line, fate, _NOT_MODELLED if fate is LineStatus.NOT_UNDERSTOOD else "")
         above = line if number in fates else above
 
 
@@ -295,7 +295,7 @@ def _node(element: Element) -> ClusterNode:
     altname = next(element.find("altname"), None)
     return ClusterNode(
         name=element.attributes.get("name", ""),
-        number=whole(element.attributes.get("nodeid", "")),
-        votes=whole(element.attributes.get("votes", "")),
+        number=parse_unsigned(element.attributes.get("nodeid", "")),
+        votes=parse_unsigned(element.attributes.get("votes", "")),
         altname="" if altname is None else altname.attributes.get("name", ""),
     )

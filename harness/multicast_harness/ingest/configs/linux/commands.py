@@ -12,13 +12,18 @@ import re
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate, worst
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus, worst_status
 from multicast_harness.ingest.configs.base.model import Settings, StaticGroup, Tunnel, state
 from multicast_harness.ingest.configs.linux._decisions import harmless_if, used_if
 from multicast_harness.ingest.configs.linux._shared_rules import bridge_option, mac_address, route
-from multicast_harness.ingest.configs.linux.bridge_settings import switch, take_bridge, take_port, whole
+from multicast_harness.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_port_setting,
+    parse_unsigned,
+)
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link, address
-from multicast_harness.ingest.configs.linux.ovs_settings import take_command
+from multicast_harness.ingest.configs.linux.ovs_settings import parse_vsctl_command
 
 _HARMLESS = re.compile(
     r"(?:true|:|exit 0|sleep [\d.]+s?|(?:logger|echo|printf)(?: [^>`$]*)?|modprobe (?:8021q|bonding|bridge)"
@@ -45,15 +50,15 @@ _EXPANSION = re.compile(r"[$*?`\[{]")
 _MAX_LENGTH = 4000
 
 
-def take(host: Host, command: str, interface: str) -> Fate:
+def parse_command_line(host: Host, command: str, interface: str) -> LineStatus:
     """Parse a command line that runs for an interface, and return the worst status of its commands."""
     if len(command) > _MAX_LENGTH:
         return _unknown(host)
     text = _TEE.sub("> ", _QUIET.sub("", command))
     text = text.replace("${IFACE}", interface).replace("$IFACE", interface)
     text = text.replace('"', " ").replace("'", " ")
-    fate = worst([_command(host, words) for part in _SEPARATOR.split(text) if (words := _words(part))])
-    return _unknown(host) if fate is Fate.USED and _CONDITIONAL.search(text) else fate
+    fate = worst_status([_command(host, words) for part in _SEPARATOR.split(text) if (words := _words(part))])
+    return _unknown(host) if fate is LineStatus.USED and _CONDITIONAL.search(text) else fate
 
 
 def _words(part: str) -> list[str]:
@@ -66,55 +71,57 @@ def _words(part: str) -> list[str]:
     return words
 
 
-def _command(host: Host, words: Sequence[str]) -> Fate:
+def _command(host: Host, words: Sequence[str]) -> LineStatus:
     program, rest = words[0].rpartition("/")[2], words[1:]
     if _HARMLESS.fullmatch(" ".join((program, *rest))):
-        return Fate.WITHOUT_INFLUENCE
+        return LineStatus.WITHOUT_INFLUENCE
     if ">" in rest:
-        return Fate.USED if program in {"echo", "printf"} and _sysfs_write(host, rest) else _unknown(host)
+        return (
+            LineStatus.USED if program in {"echo", "printf"} and _sysfs_write(host, rest) else _unknown(host)
+        )
     if _EXPANSION.search(" ".join(rest)) and program != "ovs-vsctl":
         return _unknown(host)
     return _PROGRAMS[program](host, rest) if program in _PROGRAMS else _unknown(host)
 
 
-def _unknown(host: Host) -> Fate:
+def _unknown(host: Host) -> LineStatus:
     """Return the status of an unknown command, which can affect any interface."""
     host.decision.is_host_wide = True
-    return Fate.NOT_UNDERSTOOD
+    return LineStatus.NOT_UNDERSTOOD
 
 
-def _on_interface(host: Host, name: str) -> Fate:
+def _on_interface(host: Host, name: str) -> LineStatus:
     """Return the status of an unknown command that affects only the named interface."""
     host.decision.interfaces[name] = None
-    return Fate.NOT_UNDERSTOOD
+    return LineStatus.NOT_UNDERSTOOD
 
 
-def _brctl(host: Host, words: Sequence[str]) -> Fate:
+def _brctl(host: Host, words: Sequence[str]) -> LineStatus:
     match words:
         case ["addif", bridge, port]:
             host.join(bridge, port, Kind.BRIDGE)
-            return Fate.USED
+            return LineStatus.USED
         case [("stp" | "setfd" | "sethello" | "setmaxage" | "setageing") as what, bridge, value]:
             return bridge_option(host, host.link(bridge), what.removeprefix("set"), value)
         case _:
             return _unknown(host)
 
 
-def _ifconfig(host: Host, words: Sequence[str]) -> Fate:
-    return _link_set(host, words) if words else Fate.WITHOUT_INFLUENCE
+def _ifconfig(host: Host, words: Sequence[str]) -> LineStatus:
+    return _link_set(host, words) if words else LineStatus.WITHOUT_INFLUENCE
 
 
-def _ethtool(host: Host, words: Sequence[str]) -> Fate:
+def _ethtool(host: Host, words: Sequence[str]) -> LineStatus:
     return _on_interface(host, words[1]) if len(words) > 1 and words[0].startswith("-") else _unknown(host)
 
 
-def _tc(host: Host, words: Sequence[str]) -> Fate:
+def _tc(host: Host, words: Sequence[str]) -> LineStatus:
     if words.count("dev") == 1 and words[-1] != "dev":
         return _on_interface(host, words[words.index("dev") + 1])
     return _unknown(host)
 
 
-def _route(host: Host, words: Sequence[str]) -> Fate:
+def _route(host: Host, words: Sequence[str]) -> LineStatus:
     """Parse the arguments of route(8): ``add [-net|-host] DESTINATION [netmask MASK] ...``."""
     match [word for word in words if not word.startswith("-")]:
         case ["add", destination, "netmask", mask, *_]:
@@ -135,13 +142,13 @@ def _sysfs_write(host: Host, rest: Sequence[str]) -> bool:
     if path[:1] != ["sys"] or "net" not in path or len(values) != 1 or _EXPANSION.search(rest[-1]):
         return False
     match path[path.index("net") + 1 :]:
-        case [name, "bridge", "vlan_filtering"] if (on := switch(values[0])) is not None:
+        case [name, "bridge", "vlan_filtering"] if (on := parse_boolean(values[0])) is not None:
             host.link(name, Kind.BRIDGE).vlan_aware = on
         case [name, "bridge", key] if key.startswith("multicast_") or key == "hash_max":
-            return take_bridge(host.link(name, Kind.BRIDGE).bridge, key, values[0])
+            return parse_bridge_setting(host.link(name, Kind.BRIDGE).bridge, key, values[0])
         case [name, "brport", key] if key.startswith("multicast_"):
-            return take_port(host.link(name).port, key, values[0])
-        case [name, "mtu"] if (size := whole(values[0])) is not None:
+            return parse_port_setting(host.link(name).port, key, values[0])
+        case [name, "mtu"] if (size := parse_unsigned(values[0])) is not None:
             host.link(name).mtu = size
         case _:
             return False
@@ -151,7 +158,7 @@ def _sysfs_write(host: Host, rest: Sequence[str]) -> bool:
 # --- iproute2 -----------------------------------------------------------------------------------------------
 
 
-def _ip(host: Host, words: Sequence[str]) -> Fate:
+def _ip(host: Host, words: Sequence[str]) -> LineStatus:
     match _without_options(words):
         case ["link" | "l", "set", *change] if change and "group" not in change[:1]:
             return _link_set(host, change)
@@ -166,7 +173,7 @@ def _ip(host: Host, words: Sequence[str]) -> Fate:
             return _unknown(host)
 
 
-def _link_add(host: Host, words: Sequence[str]) -> Fate:
+def _link_add(host: Host, words: Sequence[str]) -> LineStatus:
     """Parse ``[link OVER] [name|dev] NAME type KIND ...`` for a bridge, VLAN or VXLAN interface."""
     if "type" not in words[:-1]:
         return _unknown(host)
@@ -182,10 +189,10 @@ def _link_add(host: Host, words: Sequence[str]) -> Fate:
     pairs = dict(pairwise(options))
     link = host.link(name, kind)
     link.over = over or pairs.get("dev", "")
-    number = whole(pairs.get("id", ""))
+    number = parse_unsigned(pairs.get("id", ""))
     if kind is Kind.BRIDGE:
         link.is_declared = True
-        return worst((used_if(len(names) == 1), _link_set(host, [name, *words[at:]])))
+        return worst_status((used_if(len(names) == 1), _link_set(host, [name, *words[at:]])))
     if kind is Kind.VLAN:
         link.vlan = number
     else:
@@ -203,13 +210,13 @@ def _without_options(words: Sequence[str]) -> list[str]:
     return rest
 
 
-def _link_set(host: Host, words: Sequence[str]) -> Fate:
+def _link_set(host: Host, words: Sequence[str]) -> LineStatus:
     """Parse ``[dev] NAME`` followed by key-value pairs. Bridge settings come after ``type bridge``."""
     rest = list(words[1:] if words[0] == "dev" else words)
     if not rest:
         return _unknown(host)
     link, of = host.link(rest[0]), ""
-    fates: list[Fate] = []
+    fates: list[LineStatus] = []
     remaining = iter(rest[1:])
     for key in remaining:
         if key in _BARE_WORDS:
@@ -218,17 +225,17 @@ def _link_set(host: Host, words: Sequence[str]) -> Fate:
             of = next(remaining, "")
         else:
             fates.append(_pair(host, link, of, key, next(remaining, "")))
-    return worst(fates)
+    return worst_status(fates)
 
 
-def _pair(host: Host, link: Link, of: str, key: str, value: str) -> Fate:
+def _pair(host: Host, link: Link, of: str, key: str, value: str) -> LineStatus:
     if of == "bridge":
         return _bridge_pair(host, link, key, value)
     if of == "bridge_slave":
-        return used_if(take_port(link.port, key, value))
-    if key in {"multicast", "allmulticast"} and (on := switch(value)) is not None:
+        return used_if(parse_port_setting(link.port, key, value))
+    if key in {"multicast", "allmulticast"} and (on := parse_boolean(value)) is not None:
         link.multicast[key] = on
-    elif key == "mtu" and (size := whole(value)) is not None:
+    elif key == "mtu" and (size := parse_unsigned(value)) is not None:
         link.mtu = size
     elif key == "master" and value:
         host.join(value, link.name, Kind.BRIDGE)
@@ -237,38 +244,38 @@ def _pair(host: Host, link: Link, of: str, key: str, value: str) -> Fate:
     else:
         host.decision.is_host_wide |= key == "name"
         return harmless_if(key in {"alias", "txqueuelen", "txqlen"})
-    return Fate.USED
+    return LineStatus.USED
 
 
-def _bridge_pair(host: Host, link: Link, key: str, value: str) -> Fate:
+def _bridge_pair(host: Host, link: Link, key: str, value: str) -> LineStatus:
     if key.startswith("mcast_"):
         link.kind = Kind.BRIDGE
-        return used_if(take_bridge(link.bridge, key, value))
-    if key == "vlan_filtering" and (on := switch(value)) is not None:
+        return used_if(parse_bridge_setting(link.bridge, key, value))
+    if key == "vlan_filtering" and (on := parse_boolean(value)) is not None:
         link.kind, link.vlan_aware = Kind.BRIDGE, on
-        return Fate.USED
+        return LineStatus.USED
     return bridge_option(host, link, key, value)
 
 
-def _bridge(host: Host, words: Sequence[str]) -> Fate:
+def _bridge(host: Host, words: Sequence[str]) -> LineStatus:
     match _without_options(words):
         case ["link", "set", "dev", name, *pairs]:
             port = host.link(name).port
-            taken = [take_port(port, *pair) for pair in zip(pairs[::2], pairs[1::2], strict=False)]
+            taken = [parse_port_setting(port, *pair) for pair in zip(pairs[::2], pairs[1::2], strict=False)]
             return used_if(bool(taken) and all(taken) and len(pairs) % 2 == 0)
         case ["mdb", "add", "dev", bridge, "port", port_name, "grp", group, *more]:
-            vlan = whole(more[more.index("vid") + 1]) if "vid" in more[:-1] else None
+            vlan = parse_unsigned(more[more.index("vid") + 1]) if "vid" in more[:-1] else None
             host.device.static_groups.append(StaticGroup(group=group, vlan=vlan, ports=(port_name,)))
             host.decision.interfaces.update(dict.fromkeys((bridge, port_name)))
             return used_if("src" not in more)
         case ["vlan", "global", "set", "dev", bridge, "vid", vid, *pairs] if (
-            number := whole(vid)
+            number := parse_unsigned(vid)
         ) is not None:
             host.decision.interfaces[bridge] = None
             return used_if(_vlan_global(host, number, pairs) and len(pairs) % 2 == 0)
         case ["vlan", ("add" | "del" | "delete") as action, *more] if "dev" in more[:-1]:
             if action == "add" and _vlan_add(host, more):
-                return Fate.USED
+                return LineStatus.USED
             return _on_interface(host, more[more.index("dev") + 1])
         case _:
             return _unknown(host)
@@ -280,7 +287,7 @@ def _vlan_global(host: Host, vlan: int, pairs: Sequence[str]) -> bool:
     taken: list[bool] = []
     for key, value in zip(pairs[::2], pairs[1::2], strict=False):
         found: Settings = {}
-        taken.append(take_bridge(found, key, value))
+        taken.append(parse_bridge_setting(found, key, value))
         for name, setting in found.items():
             if name in {"snooping", "querier"}:
                 feature = host.device.snooping if name == "snooping" else host.device.querier
@@ -297,14 +304,14 @@ def _vlan_add(host: Host, words: Sequence[str]) -> bool:
     if not vid or not name or "self" in words:
         return False
     link = host.link(name)
-    if "pvid" in words and (number := whole(vid)) is not None:
+    if "pvid" in words and (number := parse_unsigned(vid)) is not None:
         link.pvid = number
     else:
         link.vlan_lists.append(vid)
     return ("pvid" in words) == ("untagged" in words)
 
 
-_PROGRAMS: dict[str, Callable[[Host, Sequence[str]], Fate]] = {
+_PROGRAMS: dict[str, Callable[[Host, Sequence[str]], LineStatus]] = {
     "ip": _ip,
     "bridge": _bridge,
     "brctl": _brctl,
@@ -312,5 +319,5 @@ _PROGRAMS: dict[str, Callable[[Host, Sequence[str]], Fate]] = {
     "ethtool": _ethtool,
     "tc": _tc,
     "route": _route,
-    "ovs-vsctl": take_command,
+    "ovs-vsctl": parse_vsctl_command,
 }

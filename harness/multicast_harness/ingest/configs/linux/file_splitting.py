@@ -10,9 +10,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.linux._decisions import UNKNOWN_COMMAND
-from multicast_harness.ingest.outputs.base.text import Line, prompt
+from multicast_harness.ingest.outputs.base.text import Line, parse_prompt
 
 _NAME = re.compile(
     r"^(?:#+|=+>|:+|\*+|-+)? ?"
@@ -73,7 +73,7 @@ class Part:
     lines: list[Line] = field(default_factory=list)
 
 
-def parts(ledger: Ledger, kind: str) -> Iterator[Part]:
+def split_host_files(ledger: LineCoverage, kind: str) -> Iterator[Part]:
     """Yield the parts of a text, omitting prompts and headings. ``kind`` is the kind of the first part."""
     part = Part(kind=kind, host="")
     for line in ledger.lines:
@@ -85,11 +85,11 @@ def parts(ledger: Ledger, kind: str) -> Iterator[Part]:
                 part = Part(kind=kind, host=part.host)
             part.lines.append(line)
             continue
-        typed = prompt(line.text)
+        typed = parse_prompt(line.text)
         if typed is None or _is_read_only(typed.command) or _is_heredoc(typed.command):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         else:
-            ledger.doubt(line, UNKNOWN_COMMAND)
+            ledger.mark_not_understood(line, UNKNOWN_COMMAND)
         if named != (part.kind, part.host):
             yield part
             part = Part(kind=named[0], host=named[1])
@@ -100,7 +100,7 @@ def _named(text: str, part: Part) -> tuple[str, str] | None:
     """Return the kind and host that a prompt or heading announces, or None for any other line."""
     if not text or text[0].isspace() or len(text) > 400:
         return None
-    typed = prompt(text)
+    typed = parse_prompt(text)
     if typed is not None and (_SHOWS.match(typed.command) or (typed.host and "@" in text)):
         return _kind_of(typed.command) or (part.kind if not typed.command else ""), typed.host or part.host
     if text == _WRITTEN:

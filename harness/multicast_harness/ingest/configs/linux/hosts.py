@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.linux import ifcfg, ifupdown, keyfiles, netplan, networkd, nmcli, ovs
 from multicast_harness.ingest.configs.linux._decisions import OTHER_HOST, UNKNOWN_TEXT
 from multicast_harness.ingest.configs.linux.cluster import read_cman, read_corosync
-from multicast_harness.ingest.configs.linux.file_splitting import parts
+from multicast_harness.ingest.configs.linux.file_splitting import split_host_files
 from multicast_harness.ingest.configs.linux.links import Host, finish
 from multicast_harness.ingest.outputs.base.text import Line
 
@@ -30,18 +30,20 @@ _READERS: dict[str, Callable[[Host, Sequence[Line]], None]] = {
 _CLUSTER_KINDS = frozenset({"corosync", "cman"})
 
 
-def _read(kind: str, ledger: Ledger, device: Device) -> None:
+def _read(kind: str, ledger: LineCoverage, device: Device) -> None:
     """Parse all files in a text.
 
     Files of the same kind are parsed together, as they may extend each other.
     """
     host = Host(device=device, ledger=ledger)
     lines: dict[str, list[Line]] = {}
-    for part in parts(ledger, kind):
+    for part in split_host_files(ledger, kind):
         device.host = device.host or part.host
         if part.host not in {"", device.host}:
             for line in part.lines:
-                ledger.doubt(line, f"{OTHER_HOST} ({part.host}); put each host in a separate file")
+                ledger.mark_not_understood(
+                    line, f"{OTHER_HOST} ({part.host}); put each host in a separate file"
+                )
         else:
             lines.setdefault(part.kind, []).extend(part.lines)
     for of, found in lines.items():
@@ -52,17 +54,17 @@ def _read(kind: str, ledger: Ledger, device: Device) -> None:
     finish(host)
 
 
-def _unknown_output(ledger: Ledger, lines: Sequence[Line]) -> None:
+def _unknown_output(ledger: LineCoverage, lines: Sequence[Line]) -> None:
     for line in lines:
         if line.text.lstrip().startswith("#"):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         else:
-            ledger.doubt(line, UNKNOWN_TEXT)
+            ledger.mark_not_understood(line, UNKNOWN_TEXT)
 
 
-def cluster_text(ledger: Ledger) -> str:
+def cluster_text(ledger: LineCoverage) -> str:
     """Return the cluster configuration file in a text, padded with blank lines to keep its line numbers."""
-    for part in parts(ledger, ""):
+    for part in split_host_files(ledger, ""):
         if part.kind in _CLUSTER_KINDS and part.lines:
             return "\n" * (part.lines[0].number - 1) + "\n".join(line.text for line in part.lines)
     return ""

@@ -13,17 +13,21 @@ import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate, worst
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus, worst_status
 from multicast_harness.ingest.configs.linux._decisions import used_if
 from multicast_harness.ingest.configs.linux._shared_rules import (
     bond_option,
     bridge_option,
     mac_address,
-    take_vlans,
+    parse_vlan_list,
 )
-from multicast_harness.ingest.configs.linux.bridge_settings import switch, take_bridge, whole
+from multicast_harness.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_unsigned,
+)
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link, address
-from multicast_harness.ingest.configs.linux.ovs_settings import take_assignments, take_command
+from multicast_harness.ingest.configs.linux.ovs_settings import parse_assignments, parse_vsctl_command
 from multicast_harness.ingest.outputs.base.text import Line
 
 _NAME = re.compile(r"ifcfg-(?P<name>[\w.:@-]*[\w@])")
@@ -116,7 +120,7 @@ def _files(host: Host, lines: Sequence[Line]) -> Iterator[_File]:
             is_plain = not line.text.strip() or line.text.lstrip().startswith("#")
         with host.parsing(line) as decision:
             if not is_plain:
-                decision.add(Fate.NOT_UNDERSTOOD, "shell code in an ifcfg file is not evaluated")
+                decision.add(LineStatus.NOT_UNDERSTOOD, "shell code in an ifcfg file is not evaluated")
                 decision.is_host_wide = True
     if file.settings:
         yield file
@@ -144,12 +148,12 @@ class _Reader:
         if not name:
             for line in self._file.lines.values():
                 note = "the interface name is unknown; add the file name on a line above the file's contents"
-                self._host.decide(line, Fate.NOT_UNDERSTOOD, note=note)
+                self._host.decide(line, LineStatus.NOT_UNDERSTOOD, note=note)
             return
         link = self._host.link(name, self._kind())
         link.is_declared = link.tells_addresses = True
         link.tells_members = not is_alone or any(map(_LISTS_MEMBERS.match, says))
-        if says.get("TYPE", "").lower().startswith("ovs") or switch(says.get("OVS_BRIDGE", "")):
+        if says.get("TYPE", "").lower().startswith("ovs") or parse_boolean(says.get("OVS_BRIDGE", "")):
             link.as_ovs()
         if link.kind is Kind.VLAN:
             self._vlan(link)
@@ -162,12 +166,16 @@ class _Reader:
 
     def _kind(self) -> Kind | None:
         says, name = self._says, self._file.interface
-        if switch(says.get("BRIDGE", "")) or switch(says.get("OVS_BRIDGE", "")) or "BRIDGE_PORTS" in says:
+        if (
+            parse_boolean(says.get("BRIDGE", ""))
+            or parse_boolean(says.get("OVS_BRIDGE", ""))
+            or "BRIDGE_PORTS" in says
+        ):
             return Kind.BRIDGE
-        if switch(says.get("BONDING_MASTER", "")) or "BONDING_OPTS" in says:
+        if parse_boolean(says.get("BONDING_MASTER", "")) or "BONDING_OPTS" in says:
             return Kind.BOND
         if (
-            switch(says.get("VLAN", ""))
+            parse_boolean(says.get("VLAN", ""))
             or {"ETHERDEVICE", "VLAN_ID"} & says.keys()
             or _VLAN_INTERFACE.match(name)
         ):
@@ -180,19 +188,19 @@ class _Reader:
         if named is not None:
             link.vlan, link.over = int(named["vlan"] or named["named"]), named["over"] or ""
 
-    def _setting(self, link: Link, key: str, value: str) -> Fate:
+    def _setting(self, link: Link, key: str, value: str) -> LineStatus:
         match key:
-            case "MTU" if (size := whole(value)) is not None:
+            case "MTU" if (size := parse_unsigned(value)) is not None:
                 link.mtu = size
             case "BOOTPROTO":
                 link.addresses.extend(("dhcp",) if value.startswith(("dhcp", "bootp")) else ())
                 return used_if(value.lower().startswith(("dhcp", "bootp", "static", "none")))
-            case "VLAN_ID" if (number := whole(value)) is not None:
+            case "VLAN_ID" if (number := parse_unsigned(value)) is not None:
                 link.vlan = number
             case "PHYSDEV" | "ETHERDEVICE":
                 link.over = value
             case "BRIDGE_VLANS" | "BRIDGE_PORT_VLANS":
-                return used_if(take_vlans(link, value))
+                return used_if(parse_vlan_list(link, value))
             case "TEAM_CONFIG" if (team := _TEAM.search(value)) is not None:
                 link.bond["mode"] = _RUNNERS.get(team["runner"], team["runner"])
                 return used_if(set(re.findall(r"\w+", value)) <= {*_SIMPLE_TEAM, team["runner"]})
@@ -200,47 +208,47 @@ class _Reader:
                 pass
             case _:
                 return self._identity(link, key, value) or self._options(link, key, value)
-        return Fate.USED
+        return LineStatus.USED
 
-    def _identity(self, link: Link, key: str, value: str) -> Fate | None:
+    def _identity(self, link: Link, key: str, value: str) -> LineStatus | None:
         """Return the status of a key that identifies or starts the interface, or None for other keys."""
         match key:
             case "DEVICE" | "NAME" | "UUID":
                 is_needed = key == "DEVICE" or value in self._references or value == link.name
-                fate = Fate.USED if is_needed else Fate.WITHOUT_INFLUENCE
+                fate = LineStatus.USED if is_needed else LineStatus.WITHOUT_INFLUENCE
             case "TYPE" | "DEVICETYPE":
                 fate = used_if(value.lower() in _KINDS or value.lower() in _PLAIN_TYPES)
             case "VLAN" | "BONDING_MASTER" | "SLAVE":
                 is_one = {"VLAN": link.kind is Kind.VLAN, "BONDING_MASTER": link.kind is Kind.BOND}
-                fate = used_if(switch(value) is is_one.get(key, "MASTER" in self._says))
+                fate = used_if(parse_boolean(value) is is_one.get(key, "MASTER" in self._says))
             case "HWADDR" | "MACADDR" | "LLADDR" | "BRIDGE_MACADDR":
                 fate = mac_address(self._host)
             case "NM_CONTROLLED" | "IPV6INIT":
                 fate = self._host.decision.matters_on_change("this setting can disable the configuration")
             case "ONBOOT" | "STARTMODE":
-                if not (value.lower() in _STARTED if key == "STARTMODE" else switch(value)):
+                if not (value.lower() in _STARTED if key == "STARTMODE" else parse_boolean(value)):
                     link.options["autostart"] = False
-                fate = Fate.USED
+                fate = LineStatus.USED
             case _:
                 return None
         return fate
 
-    def _options(self, link: Link, key: str, value: str) -> Fate:
+    def _options(self, link: Link, key: str, value: str) -> LineStatus:
         """Store the options of a bond or bridge, such as ``mode=4 miimon=100``."""
         pairs = [word.partition("=")[::2] for word in value.split()]
         match key:
             case "BONDING_OPTS" | "BONDING_MODULE_OPTS":
-                return worst([bond_option(link, *pair) for pair in pairs])
+                return worst_status([bond_option(link, *pair) for pair in pairs])
             case "BRIDGING_OPTS":
-                return worst([_bridging_option(self._host, link, *pair) for pair in pairs])
+                return worst_status([_bridging_option(self._host, link, *pair) for pair in pairs])
             case "OVS_OPTIONS":
-                return take_assignments(link, value.split(), is_bridge=False)
+                return parse_assignments(link, value.split(), is_bridge=False)
             case "OVS_EXTRA":
-                return take_command(self._host, value.replace("$DEVICE", link.name).split())
+                return parse_vsctl_command(self._host, value.replace("$DEVICE", link.name).split())
             case _ if key in {"STP", "DELAY"} or key.startswith("BRIDGE_"):
                 return bridge_option(self._host, link, key.removeprefix("BRIDGE_"), value)
             case _:
-                return Fate.NOT_UNDERSTOOD
+                return LineStatus.NOT_UNDERSTOOD
 
     def _address(self, link: Link, key: str, value: str) -> bool:
         """Parse an address. ``IPADDR1`` includes its prefix or takes it from ``NETMASK1`` or ``PREFIX1``."""
@@ -254,7 +262,7 @@ class _Reader:
 
     def _member(self, link: Link, key: str, value: str) -> bool:
         """Parse a bridge or bond membership, which may be set in the file of the master or of the member."""
-        if key in {"BRIDGE", "OVS_BRIDGE"} and switch(value) is None:
+        if key in {"BRIDGE", "OVS_BRIDGE"} and parse_boolean(value) is None:
             self._host.join(value, link.name, Kind.BRIDGE)
             if key == "OVS_BRIDGE":
                 self._host.link(value).as_ovs()
@@ -267,17 +275,17 @@ class _Reader:
             link.members.update(dict.fromkeys(value.split()))
             self._host.decision.interfaces.update(dict.fromkeys(value.split()))
         else:
-            return key in {"BRIDGE", "OVS_BRIDGE"} and bool(switch(value))
+            return key in {"BRIDGE", "OVS_BRIDGE"} and bool(parse_boolean(value))
         return True
 
 
-def _bridging_option(host: Host, link: Link, name: str, value: str) -> Fate:
+def _bridging_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
     if name == "vlan_filtering":
-        link.vlan_aware = bool(switch(value))
-        return used_if(switch(value) is not None)
+        link.vlan_aware = bool(parse_boolean(value))
+        return used_if(parse_boolean(value) is not None)
     if name == "default_pvid":
-        link.default_pvid = whole(value) or None
-        return used_if(whole(value) is not None)
+        link.default_pvid = parse_unsigned(value) or None
+        return used_if(parse_unsigned(value) is not None)
     if name.startswith("multicast_"):
-        return used_if(take_bridge(link.bridge, name, value))
+        return used_if(parse_bridge_setting(link.bridge, name, value))
     return bridge_option(host, link, name, value)

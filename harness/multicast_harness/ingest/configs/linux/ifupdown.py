@@ -1,7 +1,7 @@
 """Parser for /etc/network/interfaces as used by Debian, Proxmox VE and Cumulus Linux.
 
 The syntax follows interfaces(5) of ifupdown and ifupdown2. A stanza extends to the next stanza keyword, and
-``option`` parses its lines. Hook commands are parsed after all options because they run later.
+``parse_option`` parses its lines. Hook commands are parsed after all options because they run later.
 """
 
 from __future__ import annotations
@@ -9,13 +9,13 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.linux._decisions import UNKNOWN_TEXT, used_if
-from multicast_harness.ingest.configs.linux.commands import take as take_command
-from multicast_harness.ingest.configs.linux.ifupdown_options import Stanza, is_of_multicast, option
+from multicast_harness.ingest.configs.linux.commands import parse_command_line as take_command
+from multicast_harness.ingest.configs.linux.ifupdown_options import Stanza, is_multicast_option, parse_option
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link
-from multicast_harness.ingest.configs.linux.templates import written_out
-from multicast_harness.ingest.configs.syntax.continuation_lines import unwrapped
+from multicast_harness.ingest.configs.linux.templates import expand_templates
+from multicast_harness.ingest.configs.syntax.continuation_lines import join_continuations
 from multicast_harness.ingest.outputs.base.text import Line
 
 _BEGINS = re.compile(
@@ -36,22 +36,22 @@ def read(host: Host, lines: Sequence[Line]) -> None:
     later: list[tuple[Line, str, str]] = []
     classes: dict[str, set[str]] = {}
     declared: dict[str, Link] = {}
-    for line in written_out(host.ledger, tuple(unwrapped(host.ledger, lines))):
+    for line in expand_templates(host.ledger, tuple(join_continuations(host.ledger, lines))):
         key, value = (*line.text.split(maxsplit=1), "", "")[:2]
         if key.startswith("#") or key in _DOWN:
-            host.decide(line, Fate.WITHOUT_INFLUENCE)
+            host.decide(line, LineStatus.WITHOUT_INFLUENCE)
         elif key == "auto" or key.startswith("allow-"):
             stanza = None
             names = [word.partition(":")[0] for word in value.partition("#")[0].split()]
             for name in names:
                 classes.setdefault(name, set()).add(key.removeprefix("allow-"))
-            host.decide(line, Fate.USED, *names)
+            host.decide(line, LineStatus.USED, *names)
         elif _BEGINS.match(key):
             stanza = _begin(host, line, key, value)
             if stanza is not None and key == "iface":
                 declared[stanza.link.name] = stanza.link
         elif stanza is None:
-            host.decide(line, Fate.NOT_UNDERSTOOD, note=UNKNOWN_TEXT)
+            host.decide(line, LineStatus.NOT_UNDERSTOOD, note=UNKNOWN_TEXT)
         elif key in _UP:
             later.append((line, value, stanza.link.name))
         else:
@@ -66,9 +66,9 @@ def read(host: Host, lines: Sequence[Line]) -> None:
 def _option(host: Host, stanza: Stanza, line: Line, key: str, value: str) -> None:
     value, remark, _ = value.partition(" #")
     with host.parsing(line, stanza.link.name) as decision:
-        fate = option(host, stanza, key, value.strip())
-        note = _INLINE_COMMENT if remark else _IFUPDOWN2_ONLY if is_of_multicast(key) else ""
-        decision.add(fate, "" if fate is Fate.NOT_UNDERSTOOD else note)
+        fate = parse_option(host, stanza, key, value.strip())
+        note = _INLINE_COMMENT if remark else _IFUPDOWN2_ONLY if is_multicast_option(key) else ""
+        decision.add(fate, "" if fate is LineStatus.NOT_UNDERSTOOD else note)
 
 
 def _begin(host: Host, line: Line, key: str, value: str) -> Stanza | None:
@@ -76,20 +76,29 @@ def _begin(host: Host, line: Line, key: str, value: str) -> Stanza | None:
     words = value.partition("#")[0].split()
     if key in {"source", "source-directory"}:
         host.decide(
-            line, Fate.NOT_UNDERSTOOD, note="this line includes other files that are not part of the input"
+            line,
+            LineStatus.NOT_UNDERSTOOD,
+            note="this line includes other files that are not part of the input",
         )
     elif key in {"mapping", "rename", "template"}:
         host.decide(
-            line, Fate.NOT_UNDERSTOOD, note="interface mappings, renames and templates are not evaluated"
+            line,
+            LineStatus.NOT_UNDERSTOOD,
+            note="interface mappings, renames and templates are not evaluated",
         )
     elif key == "no-auto-down":
-        host.decide(line, Fate.WITHOUT_INFLUENCE, *words)
+        host.decide(line, LineStatus.WITHOUT_INFLUENCE, *words)
     elif key == "no-scripts":
         host.decide(
-            line, Fate.NOT_UNDERSTOOD, *words, note="no-scripts prevents bridges and bonds from being set up"
+            line,
+            LineStatus.NOT_UNDERSTOOD,
+            *words,
+            note="no-scripts prevents bridges and bonds from being set up",
         )
     elif not words or "$" in words[0]:
-        host.decide(line, Fate.NOT_UNDERSTOOD, note="the interface name is missing or contains a variable")
+        host.decide(
+            line, LineStatus.NOT_UNDERSTOOD, note="the interface name is missing or contains a variable"
+        )
     elif key == "vlan":
         match = _VLAN_INTERFACE.match(words[0])
         host.decide(line, used_if(match is not None), match["over"] if match else words[0])

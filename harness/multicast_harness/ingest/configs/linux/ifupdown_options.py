@@ -10,15 +10,20 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.base.model import Tunnel
 from multicast_harness.ingest.configs.linux._decisions import harmless_if, used_if
 from multicast_harness.ingest.configs.linux._shared_rules import bond_option, bridge_option, mac_address
-from multicast_harness.ingest.configs.linux.bridge_settings import switch, take_bridge, take_port, whole
+from multicast_harness.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_port_setting,
+    parse_unsigned,
+)
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link, address
 from multicast_harness.ingest.configs.linux.names import port_names
-from multicast_harness.ingest.configs.linux.ovs_settings import take_assignments
-from multicast_harness.ingest.configs.linux.ovs_settings import take_command as take_ovs_command
+from multicast_harness.ingest.configs.linux.ovs_settings import parse_assignments
+from multicast_harness.ingest.configs.linux.ovs_settings import parse_vsctl_command as take_ovs_command
 
 _HARMLESS = re.compile(
     r"dns-[\w-]+|gateway|metric|network|broadcast|hostname|client|vendor|leasetime|leasehours|accept-ra|autoconf"
@@ -78,24 +83,24 @@ class Stanza:
     method: str = ""
 
 
-def matters(key: str) -> bool:
+def can_affect_traffic(key: str) -> bool:
     """Return whether an option can affect cluster traffic. Unknown options can."""
     return not _HARMLESS.fullmatch(_plain(key))
 
 
-def is_of_multicast(key: str) -> bool:
+def is_multicast_option(key: str) -> bool:
     """Return whether an option is a bridge multicast setting, which bridge-utils-interfaces(5) lacks."""
     name = _plain(key).removeprefix("bridge-")
     return _plain(key).startswith("bridge-") and (name in _BRIDGE or name in _PORT)
 
 
-def option(host: Host, stanza: Stanza, key: str, value: str) -> Fate:
+def parse_option(host: Host, stanza: Stanza, key: str, value: str) -> LineStatus:
     """Parse an option and return the status of its line."""
     name, link = _plain(key), stanza.link
     if stanza.vlan is not None:
         return used_if(name == "bridge-igmp-querier-src" and _querier_source(host, f"{stanza.vlan}={value}"))
-    if not matters(name) or _DEFAULT_VALUE.fullmatch(f"{name}={value.lower()}"):
-        return Fate.WITHOUT_INFLUENCE
+    if not can_affect_traffic(name) or _DEFAULT_VALUE.fullmatch(f"{name}={value.lower()}"):
+        return LineStatus.WITHOUT_INFLUENCE
     if name in _READERS:
         return used_if(_READERS[name](host, stanza, value))
     if name in _VXLAN:
@@ -103,7 +108,7 @@ def option(host: Host, stanza: Stanza, key: str, value: str) -> Fate:
     return _other_option(host, link, name, value)
 
 
-def _other_option(host: Host, link: Link, name: str, value: str) -> Fate:
+def _other_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
     if name in {"hwaddress", "bridge-hw"}:
         return mac_address(host)
     if name in {"link-speed", "link-duplex", "link-autoneg", "link-fec"}:
@@ -112,21 +117,23 @@ def _other_option(host: Host, link: Link, name: str, value: str) -> Fate:
         return _bridge_option(host, link, name.removeprefix("bridge-"), value)
     if name.startswith("bond-"):
         fate = bond_option(link, name.removeprefix("bond-"), value)
-        link.kind = Kind.BOND if fate is Fate.USED else link.kind
+        link.kind = Kind.BOND if fate is LineStatus.USED else link.kind
         return fate
     if name in {"ovs-options", "ovs-extra"}:
         words = value.replace("${IFACE}", link.name).replace("$IFACE", link.name).replace('"', "").split()
         is_command = name == "ovs-extra"
-        return take_ovs_command(host, words) if is_command else take_assignments(link, words, is_bridge=False)
+        return (
+            take_ovs_command(host, words) if is_command else parse_assignments(link, words, is_bridge=False)
+        )
     if name == "alias":
         link.description = value.strip('"')
     return harmless_if(name == "alias")
 
 
-def _bridge_option(host: Host, link: Link, name: str, value: str) -> Fate:
+def _bridge_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
     if name in _BRIDGE:
         link.kind = Kind.BRIDGE
-        return used_if(take_bridge(link.bridge, _BRIDGE[name], value, in_seconds=True))
+        return used_if(parse_bridge_setting(link.bridge, _BRIDGE[name], value, in_seconds=True))
     if name in _PORT:
         return used_if(_port(host, link, _PORT[name], value))
     return bridge_option(host, link, name, value)
@@ -144,7 +151,9 @@ def _address(host: Host, stanza: Stanza, value: str) -> bool:
     stanza.link.addresses.append(address(text, stanza.mask))
     stanza.bare = "" if "/" in text else text
     if stanza.method in {"manual", "dhcp"}:
-        host.decision.add(Fate.NOT_UNDERSTOOD, f"ifupdown ignores addresses with the {stanza.method} method")
+        host.decision.add(
+            LineStatus.NOT_UNDERSTOOD, f"ifupdown ignores addresses with the {stanza.method} method"
+        )
     return text == value
 
 
@@ -159,7 +168,7 @@ def _netmask(host: Host, stanza: Stanza, value: str) -> bool:
 
 def _mtu(host: Host, stanza: Stanza, value: str) -> bool:
     del host
-    stanza.link.mtu = whole(value)
+    stanza.link.mtu = parse_unsigned(value)
     return stanza.link.mtu is not None
 
 
@@ -194,7 +203,7 @@ def _members(host: Host, stanza: Stanza, value: str, kind: Kind) -> bool:
 
 def _vlan_aware(host: Host, stanza: Stanza, value: str) -> bool:
     del host
-    on = switch(value)
+    on = parse_boolean(value)
     stanza.link.kind = Kind.BRIDGE
     stanza.link.vlan_aware = bool(on)
     return on is not None
@@ -208,21 +217,21 @@ def _vids(host: Host, stanza: Stanza, value: str) -> bool:
 
 def _pvid(host: Host, stanza: Stanza, value: str) -> bool:
     del host
-    stanza.link.pvid = whole(value)
+    stanza.link.pvid = parse_unsigned(value)
     return stanza.link.pvid is not None
 
 
 def _access(host: Host, stanza: Stanza, value: str) -> bool:
     del host
-    stanza.link.access = whole(value)
+    stanza.link.access = parse_unsigned(value)
     return stanza.link.access is not None
 
 
 def _port(host: Host, link: Link, name: str, value: str) -> bool:
     """Parse a port option, given as ``PORT=VALUE ...`` on a bridge or as a plain value on a port."""
     if "=" not in value:
-        return take_port(link.port, name, value)
-    taken = [take_port(host.link(port).port, name, setting) for port, setting in _pairs(value)]
+        return parse_port_setting(link.port, name, value)
+    taken = [parse_port_setting(host.link(port).port, name, setting) for port, setting in _pairs(value)]
     return all(taken)
 
 
@@ -236,7 +245,7 @@ def _port_vids(host: Host, stanza: Stanza, value: str) -> bool:
 def _port_pvids(host: Host, stanza: Stanza, value: str) -> bool:
     del stanza
     for port, vid in _pairs(value):
-        host.link(port).pvid = whole(vid)
+        host.link(port).pvid = parse_unsigned(vid)
     return True
 
 
@@ -247,7 +256,7 @@ def _querier_sources(host: Host, stanza: Stanza, value: str) -> bool:
 
 def _querier_source(host: Host, value: str) -> bool:
     """Parse ``VLAN=ADDRESS ...``, the source address of any queries sent in each VLAN."""
-    found = [(whole(vlan), source) for vlan, source in _pairs(value)]
+    found = [(parse_unsigned(vlan), source) for vlan, source in _pairs(value)]
     for vlan, source in found:
         if vlan is not None:
             host.device.named.add(vlan)
@@ -280,7 +289,7 @@ def _raw_device(host: Host, stanza: Stanza, value: str) -> bool:
 
 def _vlan_id(host: Host, stanza: Stanza, value: str) -> bool:
     del host
-    stanza.link.kind, stanza.link.vlan = Kind.VLAN, whole(value)
+    stanza.link.kind, stanza.link.vlan = Kind.VLAN, parse_unsigned(value)
     return stanza.link.vlan is not None
 
 
@@ -302,8 +311,8 @@ def _of_tunnel(link: Link, name: str, value: str) -> bool:
 
 def _vxlan_id(host: Host, stanza: Stanza, value: str) -> bool:
     del host
-    _tunnel(stanza.link).vni = whole(value)
-    return whole(value) is not None
+    _tunnel(stanza.link).vni = parse_unsigned(value)
+    return parse_unsigned(value) is not None
 
 
 # --- Open vSwitch -------------------------------------------------------------------------------------------

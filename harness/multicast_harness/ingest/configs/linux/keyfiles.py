@@ -9,17 +9,21 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate, worst
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus, worst_status
 from multicast_harness.ingest.configs.base.model import Tunnel
 from multicast_harness.ingest.configs.linux._decisions import used_if
 from multicast_harness.ingest.configs.linux._shared_rules import (
     bond_option,
     bridge_option,
     mac_address,
+    parse_vlan_list,
     route,
-    take_vlans,
 )
-from multicast_harness.ingest.configs.linux.bridge_settings import switch, take_bridge, whole
+from multicast_harness.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_unsigned,
+)
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link, address
 from multicast_harness.ingest.configs.syntax.ini import Entry, Section, sections
 from multicast_harness.ingest.outputs.base.text import Line
@@ -71,19 +75,21 @@ def read_files(host: Host, found: Iterable[Sequence[Section]]) -> None:
         link = _declared(host, file, names)
         subjects = () if link is None else (link.name,)
         for section in file:
-            fates: list[Fate] = []
+            fates: list[LineStatus] = []
             for entry in section.entries:
                 with host.parsing(entry.line, *subjects) as decision:
                     fates.append(_take(host, link, section, entry, names, references))
                     decision.add(
-                        fates[-1], _NO_NAME if link is None and fates[-1] is Fate.NOT_UNDERSTOOD else ""
+                        fates[-1], _NO_NAME if link is None and fates[-1] is LineStatus.NOT_UNDERSTOOD else ""
                     )
             if not section.entries or section.entries[0].line != section.line:  # nmcli prints no headers
-                host.decide(section.line, worst(fate for fate in fates if fate is Fate.USED), *subjects)
+                host.decide(
+                    section.line, worst_status(fate for fate in fates if fate is LineStatus.USED), *subjects
+                )
         if link is not None and not _last(file, "type").startswith("ovs-"):
             if link.name in configured:
                 note = "this interface has several connection profiles, and their settings were merged"
-                host.decide(file[0].line, Fate.NOT_UNDERSTOOD, link.name, note=note)
+                host.decide(file[0].line, LineStatus.NOT_UNDERSTOOD, link.name, note=note)
             configured.add(link.name)
 
 
@@ -144,12 +150,12 @@ def _take(
     entry: Entry,
     names: dict[str, str],
     references: Container[str],
-) -> Fate:
+) -> LineStatus:
     key, value = entry.key, entry.value
     if _HARMLESS.fullmatch(f"{section.name}.{key}={value}"):
-        return Fate.WITHOUT_INFLUENCE
+        return LineStatus.WITHOUT_INFLUENCE
     if link is None:
-        return Fate.NOT_UNDERSTOOD
+        return LineStatus.NOT_UNDERSTOOD
     if section.name == "connection" or key == "interface-name":
         return _connection(link, key, value, references)
     if key in {"mac-address", "cloned-mac-address"}:
@@ -159,23 +165,25 @@ def _take(
     return _of_type(host, link, section.name, key, names.get(value, value) if key == "parent" else value)
 
 
-def _connection(link: Link, key: str, value: str, references: Container[str]) -> Fate:
+def _connection(link: Link, key: str, value: str, references: Container[str]) -> LineStatus:
     match key:
         case "id" | "uuid":
-            return Fate.USED if value in references or value == link.name else Fate.WITHOUT_INFLUENCE
+            return (
+                LineStatus.USED if value in references or value == link.name else LineStatus.WITHOUT_INFLUENCE
+            )
         case "type":
             return used_if(value in KINDS or value in _PLAIN_TYPES)
         case "slave-type" | "port-type":
             return used_if(value in KINDS)
         case "autoconnect":
-            if not switch(value):
+            if not parse_boolean(value):
                 link.options["autostart"] = False
-            return Fate.USED
+            return LineStatus.USED
         case _:
             return used_if(key in {"interface-name", "master", "controller"})
 
 
-def _of_type(host: Host, link: Link, section: str, key: str, value: str) -> Fate:
+def _of_type(host: Host, link: Link, section: str, key: str, value: str) -> LineStatus:
     match section, key:
         case "bridge", _:
             return _bridge(host, link, key, value)
@@ -183,49 +191,53 @@ def _of_type(host: Host, link: Link, section: str, key: str, value: str) -> Fate
             return bond_option(link, key, value)
         case "bridge-port", _:
             return (
-                used_if(take_vlans(link, value)) if key == "vlans" else bridge_option(host, link, key, value)
+                used_if(parse_vlan_list(link, value))
+                if key == "vlans"
+                else bridge_option(host, link, key, value)
             )
         case "vxlan", _:
             return used_if(_vxlan(link, key, value))
-        case "ovs-bridge", "mcast-snooping-enable" if (on := switch(value)) is not None:
+        case "ovs-bridge", "mcast-snooping-enable" if (on := parse_boolean(value)) is not None:
             link.bridge["snooping"] = on
-        case "vlan", "id" if (vlan := whole(value)) is not None:
+        case "vlan", "id" if (vlan := parse_unsigned(value)) is not None:
             link.vlan = vlan
         case "vlan", "parent":
             link.over = value
-        case (("ethernet" | "802-3-ethernet" | "infiniband"), "mtu") if (size := whole(value)) is not None:
+        case (("ethernet" | "802-3-ethernet" | "infiniband"), "mtu") if (
+            size := parse_unsigned(value)
+        ) is not None:
             link.mtu = size or None
         case _:
-            return Fate.NOT_UNDERSTOOD
-    return Fate.USED
+            return LineStatus.NOT_UNDERSTOOD
+    return LineStatus.USED
 
 
-def _bridge(host: Host, link: Link, key: str, value: str) -> Fate:
+def _bridge(host: Host, link: Link, key: str, value: str) -> LineStatus:
     """Parse a bridge setting. NetworkManager uses the kernel's names and passes values on unchanged."""
-    on = switch(value)
+    on = parse_boolean(value)
     if key == "vlan-filtering" and on is not None:
         link.vlan_aware = on
-        return Fate.USED
+        return LineStatus.USED
     if key == "vlan-default-pvid":
-        link.default_pvid = whole(value) or None
-        return used_if(whole(value) is not None)
+        link.default_pvid = parse_unsigned(value) or None
+        return used_if(parse_unsigned(value) is not None)
     if key == "vlans":
-        return used_if(take_vlans(link, value))
+        return used_if(parse_vlan_list(link, value))
     if key.startswith("multicast-"):
-        return used_if(take_bridge(link.bridge, key, value))
+        return used_if(parse_bridge_setting(link.bridge, key, value))
     return bridge_option(host, link, key, value)
 
 
 def _vxlan(link: Link, key: str, value: str) -> bool:
     link.tunnel = link.tunnel or Tunnel(name=link.name)
     if key == "id":
-        link.tunnel.vni = whole(value)
+        link.tunnel.vni = parse_unsigned(value)
     elif key in _VXLAN:
         setattr(link.tunnel, _VXLAN[key], value)
     return key == "id" or key in _VXLAN
 
 
-def _ip(host: Host, link: Link, section: Section, key: str, value: str) -> Fate:
+def _ip(host: Host, link: Link, section: Section, key: str, value: str) -> LineStatus:
     if key == "method":
         if section.name == "ipv4" and value == "auto":
             link.addresses.append("dhcp")
@@ -234,8 +246,8 @@ def _ip(host: Host, link: Link, section: Section, key: str, value: str) -> Fate:
     if _ADDRESS.match(key):  # the address may be followed by a gateway
         items = (item.strip() for item in re.split(r";|, ", value))
         link.addresses.extend(address(item.split(",")[0]) for item in items if item)
-        return Fate.USED
+        return LineStatus.USED
     if _ROUTE.fullmatch(key):  # a keyfile has one route per key; nmcli prints { ip = DESTINATION, ... }
         destinations = re.findall(r"\bip = ([^\s,]+)", value) or [value.partition(",")[0]]
-        return worst([route(host, destination) for destination in destinations])
-    return Fate.NOT_UNDERSTOOD
+        return worst_status([route(host, destination) for destination in destinations])
+    return LineStatus.NOT_UNDERSTOOD

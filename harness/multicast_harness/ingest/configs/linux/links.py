@@ -14,20 +14,20 @@ from enum import Enum
 from functools import cached_property, lru_cache
 from ipaddress import IPv4Network, IPv6Network, ip_address, ip_interface
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus
 from multicast_harness.ingest.configs.base.model import (
     Bridge,
     Device,
     Feature,
     Port,
-    Routed,
+    RoutedInterface,
     Settings,
     State,
     Tunnel,
     VlanInterface,
     state,
 )
-from multicast_harness.ingest.configs.base.vlan_ranges import LAST_VLAN, ranges, vlans
+from multicast_harness.ingest.configs.base.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from multicast_harness.ingest.configs.linux._decisions import Decision
 from multicast_harness.ingest.outputs.base.text import Line
 
@@ -103,7 +103,7 @@ class Host:
     """The parser state for the files of one host."""
 
     device: Device
-    ledger: Ledger
+    ledger: LineCoverage
     links: dict[str, Link] = field(default_factory=dict)
     spare_names: int = 100_000
     """The remaining budget for names expanded from patterns. One short line can expand to thousands."""
@@ -120,7 +120,7 @@ class Host:
         finally:
             self._current = None
 
-    def decide(self, line: Line, fate: Fate, *names: str, note: str = "") -> None:
+    def decide(self, line: Line, fate: LineStatus, *names: str, note: str = "") -> None:
         """Record the status of a line, or of one part of it, and the interfaces that it configures."""
         with self.parsing(line, *names) as decision:
             decision.add(fate, note)
@@ -292,12 +292,12 @@ def _allowed(vids: str, native: int | None) -> tuple[str, tuple[int, ...]]:
     if numbers is None:
         return vids, ()
     found = numbers if native is None else (*numbers, native)
-    return ranges(found), found
+    return format_ranges(found), found
 
 
 def _name(device: Device, numbers: Sequence[int]) -> None:
     """Record that the VLANs are referenced, unless the list covers the whole VLAN range."""
-    if len(numbers) < LAST_VLAN - 2:
+    if len(numbers) < MAX_VLAN_ID - 2:
         device.named.update(numbers)
 
 
@@ -362,7 +362,7 @@ _BUILDERS = {
 
 def _routed(host: Host, link: Link, *, is_told: bool = False) -> None:
     if link.addresses or is_told:
-        host.device.routed[link.name] = Routed(
+        host.device.routed[link.name] = RoutedInterface(
             name=link.name,
             vlan=link.vlan if link.vlan is not None else link.access,
             address=_first(link),

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from multicast_harness.errors import ScenarioError
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.base.model import Tunnel
 from multicast_harness.ingest.configs.linux._decisions import Decision, harmless_if, used_if
 from multicast_harness.ingest.configs.linux._shared_rules import (
@@ -22,7 +22,7 @@ from multicast_harness.ingest.configs.linux._shared_rules import (
     mac_address,
     route,
 )
-from multicast_harness.ingest.configs.linux.bridge_settings import switch, whole
+from multicast_harness.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link, address
 from multicast_harness.ingest.outputs.base.text import Line
 from multicast_harness.scenario.source import node as tree
@@ -87,9 +87,9 @@ class _Reader:
         text = "\n".join("" if line.text.startswith(("---", "...")) else line.text for line in self._lines)
         for line in self._lines:
             if line.text.lstrip().startswith("#") or _PUNCTUATION.fullmatch(line.text):
-                self._ledger.pass_over(line)
+                self._ledger.mark_irrelevant(line)
             else:
-                self._ledger.doubt(line, "this line is not part of a known netplan setting")
+                self._ledger.mark_not_understood(line, "this line is not part of a known netplan setting")
         if not any(line.text.strip() and not line.text.lstrip().startswith("#") for line in self._lines):
             return
         try:
@@ -103,10 +103,10 @@ class _Reader:
             self._reject_all({})
             return
         if isinstance(root, tree.Mapping) and (top := root.key("network")) is not None:
-            self._at(top, Fate.USED)
+            self._at(top, LineStatus.USED)
         for key, node in network.entries:
             if key.text in _KINDS and isinstance(node, tree.Mapping):
-                self._at(key, Fate.USED)
+                self._at(key, LineStatus.USED)
                 for name, settings in node.entries:
                     self._interface(name, settings, _KINDS[key.text])
             else:
@@ -117,11 +117,13 @@ class _Reader:
         """Mark all settings as not understood, because their meaning depends on a valid structure."""
         for number, line in enumerate(self._lines, 1):
             if line.text.strip() and not line.text.lstrip().startswith("#"):
-                self._ledger.doubt(line, messages.get(number, "the file is not valid netplan YAML"))
+                self._ledger.mark_not_understood(
+                    line, messages.get(number, "the file is not valid netplan YAML")
+                )
 
     # --- line status ----------------------------------------------------------------------------------------
 
-    def _at(self, key: tree.Scalar, fate: Fate, *names: str) -> None:
+    def _at(self, key: tree.Scalar, fate: LineStatus, *names: str) -> None:
         """Record a status for the line of a key. Several keys may share a line."""
         self._host.decide(self._lines[key.where.line - 1], fate, *names)
 
@@ -143,10 +145,10 @@ class _Reader:
     def _interface(self, name: tree.Scalar, node: tree.Node, kind: Kind | None) -> None:
         link = self._host.link(name.text, kind)
         link.is_declared = link.tells_members = link.tells_addresses = True
-        self._at(name, Fate.USED, link.name)
+        self._at(name, LineStatus.USED, link.name)
         for key, value in node.entries if isinstance(node, tree.Mapping) else ():
             if key.text in {"parameters", "openvswitch", "match"} and isinstance(value, tree.Mapping):
-                self._at(key, Fate.USED, link.name)
+                self._at(key, LineStatus.USED, link.name)
                 if key.text == "openvswitch" and link.kind is Kind.BRIDGE:
                     link.as_ovs()
                 elif key.text == "parameters" and link.kind is Kind.BRIDGE:
@@ -155,7 +157,7 @@ class _Reader:
                     with self._parsing(below, child, link.name) as decision:
                         decision.add(self._parameter(link, key.text, below.text, child))
             elif key.text == "routes" and isinstance(value, tree.Sequence):
-                self._at(key, Fate.WITHOUT_INFLUENCE, link.name)
+                self._at(key, LineStatus.WITHOUT_INFLUENCE, link.name)
                 for item in value.items:
                     with self._parsing(None, item, link.name) as decision:
                         destination = item.get("to") if isinstance(item, tree.Mapping) else None
@@ -164,7 +166,7 @@ class _Reader:
                 with self._parsing(key, value, link.name) as decision:
                     decision.add(self._setting(link, key.text, value))
 
-    def _setting(self, link: Link, key: str, node: tree.Node) -> Fate:
+    def _setting(self, link: Link, key: str, node: tree.Node) -> LineStatus:
         texts = [scalar.text for scalar, _ in _scalars(node)]
         text = texts[0] if texts else ""
         match key:
@@ -177,18 +179,18 @@ class _Reader:
                 link.addresses.extend(address(text) for text in _addresses(node))
                 return used_if("lifetime" not in texts)
             case "dhcp4":
-                link.addresses.extend(("dhcp",) if switch(text) else ())
-            case "mtu" if (size := whole(text)) is not None:
+                link.addresses.extend(("dhcp",) if parse_boolean(text) else ())
+            case "mtu" if (size := parse_unsigned(text)) is not None:
                 link.mtu = size
-            case "id" if link.kind is Kind.VLAN and (number := whole(text)) is not None:
+            case "id" if link.kind is Kind.VLAN and (number := parse_unsigned(text)) is not None:
                 link.vlan = number
             case "link" if link.kind is Kind.VLAN:
                 link.over = text
             case _:
                 return _other_setting(self._host, link, key, texts)
-        return Fate.USED
+        return LineStatus.USED
 
-    def _parameter(self, link: Link, of: str, key: str, node: tree.Node) -> Fate:
+    def _parameter(self, link: Link, of: str, key: str, node: tree.Node) -> LineStatus:
         text = _text(node)
         if of == "match":
             return mac_address(self._host)
@@ -199,19 +201,19 @@ class _Reader:
         return bridge_option(self._host, link, key, text)
 
 
-def _renderer(host: Host) -> Fate:
+def _renderer(host: Host) -> LineStatus:
     return host.decision.matters_on_change("netplan renderers have different default settings")
 
 
-def _global_setting(host: Host, key: str, node: tree.Node) -> Fate:
+def _global_setting(host: Host, key: str, node: tree.Node) -> LineStatus:
     if key == "renderer":
         return _renderer(host)
     if (key, _text(node)) == ("version", "2"):
-        return Fate.WITHOUT_INFLUENCE
+        return LineStatus.WITHOUT_INFLUENCE
     return harmless_if(key in _KINDS and isinstance(node, tree.Scalar) and node.value is None)
 
 
-def _other_setting(host: Host, link: Link, key: str, texts: Sequence[str]) -> Fate:
+def _other_setting(host: Host, link: Link, key: str, texts: Sequence[str]) -> LineStatus:
     text = texts[0] if texts else ""
     if key in {"macaddress", "set-name"}:
         return mac_address(host)
@@ -220,12 +222,12 @@ def _other_setting(host: Host, link: Link, key: str, texts: Sequence[str]) -> Fa
     if key in {"dhcp4-overrides", "dhcp6-overrides"}:
         return harmless_if("use-mtu" not in texts)
     if key in _HARMLESS:
-        return Fate.WITHOUT_INFLUENCE
+        return LineStatus.WITHOUT_INFLUENCE
     return used_if(link.kind is Kind.VXLAN and _of_tunnel(link, key, text))
 
 
-def _ovs_parameter(link: Link, key: str, text: str) -> Fate:
-    if key == "mcast-snooping" and (on := switch(text)) is not None:
+def _ovs_parameter(link: Link, key: str, text: str) -> LineStatus:
+    if key == "mcast-snooping" and (on := parse_boolean(text)) is not None:
         link.bridge["snooping"] = on
     elif key == "lacp":
         link.bond["mode"] = "static" if text == "off" else "lacp"
@@ -233,7 +235,7 @@ def _ovs_parameter(link: Link, key: str, text: str) -> Fate:
         link.bridge["fail_mode"] = text
     else:
         return harmless_if(key in {"external-ids", "protocols"})
-    return Fate.USED
+    return LineStatus.USED
 
 
 def _text(node: tree.Node | None) -> str:
@@ -269,7 +271,7 @@ def _of_tunnel(link: Link, key: str, text: str) -> bool:
         link.kind = Kind.VXLAN if text == "vxlan" else Kind.PLAIN
         return text == "vxlan"
     if key == "id":
-        link.tunnel.vni = whole(text)
+        link.tunnel.vni = parse_unsigned(text)
     elif key in _VXLAN:
         setattr(link.tunnel, _VXLAN[key], text)
     else:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate, worst
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus, worst_status
 from multicast_harness.ingest.configs.base.model import StaticGroup, Tunnel
 from multicast_harness.ingest.configs.linux._decisions import Decision, used_if
 from multicast_harness.ingest.configs.linux._shared_rules import (
@@ -18,7 +18,12 @@ from multicast_harness.ingest.configs.linux._shared_rules import (
     mac_address,
     route,
 )
-from multicast_harness.ingest.configs.linux.bridge_settings import switch, take_bridge, take_port, whole
+from multicast_harness.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_port_setting,
+    parse_unsigned,
+)
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link, address
 from multicast_harness.ingest.configs.syntax.ini import Entry, Section, sections
 from multicast_harness.ingest.outputs.base.text import Line
@@ -83,16 +88,16 @@ def read(host: Host, lines: Sequence[Line]) -> None:
             for entry in section.entries:
                 with host.parsing(entry.line) as decision:
                     if _HARMLESS.fullmatch(f"{section.name}.{entry.key}={entry.value}"):
-                        fate = Fate.WITHOUT_INFLUENCE
+                        fate = LineStatus.WITHOUT_INFLUENCE
                     elif netdev is None:
                         fate = _of_network(host, names, section, entry)
                     else:
                         fate = _of_netdev(host, link, section, entry)
-                    decision.add(fate, _NO_NAME if fate is Fate.NOT_UNDERSTOOD and not subjects else "")
+                    decision.add(fate, _NO_NAME if fate is LineStatus.NOT_UNDERSTOOD and not subjects else "")
                     _set_subjects(decision, subjects)
-                    is_used |= fate is Fate.USED
+                    is_used |= fate is LineStatus.USED
             with host.parsing(section.line) as decision:
-                decision.add(Fate.USED if is_used else Fate.WITHOUT_INFLUENCE)
+                decision.add(LineStatus.USED if is_used else LineStatus.WITHOUT_INFLUENCE)
                 _set_subjects(decision, subjects)
 
 
@@ -135,9 +140,9 @@ def _declared(host: Host, netdev: Section) -> Link | None:
     return link
 
 
-def _of_netdev(host: Host, link: Link | None, section: Section, entry: Entry) -> Fate:
+def _of_netdev(host: Host, link: Link | None, section: Section, entry: Entry) -> LineStatus:
     if link is None:
-        return Fate.NOT_UNDERSTOOD
+        return LineStatus.NOT_UNDERSTOOD
     key, value = entry.key, entry.value
     match section.name, key:
         case "NetDev", "MTUBytes":
@@ -157,28 +162,28 @@ def _of_netdev(host: Host, link: Link | None, section: Section, entry: Entry) ->
     return fate
 
 
-def _bridge(host: Host, link: Link, key: str, value: str) -> Fate:
-    if key == "VLANFiltering" and (on := switch(value)) is not None:
+def _bridge(host: Host, link: Link, key: str, value: str) -> LineStatus:
+    if key == "VLANFiltering" and (on := parse_boolean(value)) is not None:
         link.vlan_aware = on
-        return Fate.USED
+        return LineStatus.USED
     if key == "DefaultPVID":
-        link.default_pvid = whole(value) or None
-        return used_if(value == "none" or whole(value) is not None)
+        link.default_pvid = parse_unsigned(value) or None
+        return used_if(value == "none" or parse_unsigned(value) is not None)
     if key in _BRIDGE:
-        return used_if(take_bridge(link.bridge, _BRIDGE[key], value))
+        return used_if(parse_bridge_setting(link.bridge, _BRIDGE[key], value))
     return bridge_option(host, link, key, value)
 
 
 def _vlan(link: Link, key: str, value: str) -> bool:
     if key == "Id":
-        link.vlan = whole(value)
+        link.vlan = parse_unsigned(value)
     return key == "Id" and link.vlan is not None
 
 
 def _vxlan(link: Link, key: str, value: str) -> bool:
     link.tunnel = link.tunnel or Tunnel(name=link.name)
     if key in {"VNI", "Id"}:
-        link.tunnel.vni = whole(value)
+        link.tunnel.vni = parse_unsigned(value)
         return link.tunnel.vni is not None
     if key in _VXLAN:
         setattr(link.tunnel, _VXLAN[key], value)
@@ -213,19 +218,19 @@ def _is_port(file: Sequence[Section]) -> bool:
     )
 
 
-def _of_network(host: Host, names: Sequence[str], section: Section, entry: Entry) -> Fate:
+def _of_network(host: Host, names: Sequence[str], section: Section, entry: Entry) -> LineStatus:
     if section.name == "Route":
         return route(host, section.last("Destination") or "default")
     if section.name == "Match" and entry.key == "Name":
         return used_if(bool(names))
     host.spare_names -= len(names)
     if not names or host.spare_names < 0:
-        return Fate.NOT_UNDERSTOOD
-    return worst([_take(host, host.link(name), section, entry) for name in names])
+        return LineStatus.NOT_UNDERSTOOD
+    return worst_status([_take(host, host.link(name), section, entry) for name in names])
 
 
-def _take(host: Host, link: Link, section: Section, entry: Entry) -> Fate:
-    value, fate = entry.value, Fate.USED
+def _take(host: Host, link: Link, section: Section, entry: Entry) -> LineStatus:
+    value, fate = entry.value, LineStatus.USED
     match section.name, entry.key:
         case "Network", _:
             fate = used_if(_network(host, link, entry.key, value))
@@ -235,10 +240,10 @@ def _take(host: Host, link: Link, section: Section, entry: Entry) -> Fate:
             fate = mac_address(host)
         case "Link", "MTUBytes":
             fate = _mtu(link, value)
-        case "Link", ("Multicast" | "AllMulticast") if (on := switch(value)) is not None:
+        case "Link", ("Multicast" | "AllMulticast") if (on := parse_boolean(value)) is not None:
             link.multicast[entry.key.lower()] = on
         case "Bridge", key if key in _PORT:
-            fate = used_if(take_port(link.port, _PORT[key], value))
+            fate = used_if(parse_port_setting(link.port, _PORT[key], value))
         case "Bridge", ("Cost" | "Priority"):
             fate = bridge_option(host, link, entry.key, value)
         case "BridgeVLAN", key:
@@ -254,7 +259,7 @@ def _network(host: Host, link: Link, key: str, value: str) -> bool:
             return False
         case "Bridge" | "Bond":
             host.join(value, link.name, _KINDS[key.lower()])
-        case "PrimarySlave" if (on := switch(value)) is not None:
+        case "PrimarySlave" if (on := parse_boolean(value)) is not None:
             link.is_primary = on
         case "VLAN" | "VXLAN":
             for name in value.split():
@@ -275,7 +280,7 @@ def _static_group(host: Host, names: Sequence[str], section: Section) -> None:
     """Store the static group defined by a ``[BridgeMDB]`` section."""
     group = section.last("MulticastGroupAddress")
     if section.name == "BridgeMDB" and group and names:
-        vlan = whole(section.last("VLANId"))
+        vlan = parse_unsigned(section.last("VLANId"))
         host.device.static_groups.append(StaticGroup(group=group, vlan=vlan, ports=tuple(names)))
 
 
@@ -285,16 +290,16 @@ def _bridge_vlan(link: Link, section: Section, key: str, value: str) -> bool:
         link.vlan_lists.append(value)
         return bool(value)
     if key == "PVID":
-        link.pvid = whole(value)
+        link.pvid = parse_unsigned(value)
     return key in {"PVID", "EgressUntagged"} and value == section.last("PVID") == section.last(
         "EgressUntagged"
     )
 
 
-def _mtu(link: Link, value: str) -> Fate:
+def _mtu(link: Link, value: str) -> LineStatus:
     """Parse an MTU in bytes. The suffix K multiplies by 1024."""
-    number = whole(value.rstrip("Kk"))
+    number = parse_unsigned(value.rstrip("Kk"))
     if number is None:
-        return Fate.NOT_UNDERSTOOD
+        return LineStatus.NOT_UNDERSTOOD
     link.mtu = number * 1024 if value[-1:] in {"K", "k"} else number
-    return Fate.USED
+    return LineStatus.USED

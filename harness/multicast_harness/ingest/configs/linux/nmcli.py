@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.linux._decisions import harmless_if
-from multicast_harness.ingest.configs.linux.bridge_settings import whole
+from multicast_harness.ingest.configs.linux.bridge_settings import parse_unsigned
 from multicast_harness.ingest.configs.linux.keyfiles import KINDS, read_files
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link, address
 from multicast_harness.ingest.configs.syntax.ini import Entry, Section
@@ -56,13 +56,17 @@ def read(host: Host, lines: Sequence[Line]) -> None:
             elif (device := _DEVICE.match(line.text)) is not None:
                 link, is_used = host.link(device["name"]), True
                 if device["state"] not in {"connected", "unmanaged"}:
-                    decision.add(Fate.NOT_UNDERSTOOD, "the interface is not connected, which is not modelled")
+                    decision.add(
+                        LineStatus.NOT_UNDERSTOOD, "the interface is not connected, which is not modelled"
+                    )
             else:
                 is_used = link is not None and line.text[:1].isspace() and _detail_line(host, link, text)
             if link is not None:
                 decision.interfaces[link.name] = None
             is_repeated = link is None and state is not None and state["key"].endswith(".ADDRESS")
-            decision.add(Fate.USED if is_used else harmless_if(is_repeated or _HARMLESS.fullmatch(text)))
+            decision.add(
+                LineStatus.USED if is_used else harmless_if(is_repeated or _HARMLESS.fullmatch(text))
+            )
 
 
 def _files(lines: Sequence[Line]) -> Iterator[list[Section]]:
@@ -97,7 +101,7 @@ def _device_line(link: Link, key: str, value: str) -> bool:
         case "GENERAL.TYPE" if value in KINDS:
             link.kind = KINDS[value]
         case "GENERAL.MTU":
-            link.mtu = whole(value)
+            link.mtu = parse_unsigned(value)
         case "IP4.ADDRESS" | "IP6.ADDRESS":
             _add(link, value)
         case _:

@@ -10,12 +10,12 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.base.model import Tunnel
 from multicast_harness.ingest.configs.linux._decisions import harmless_if, used_if
-from multicast_harness.ingest.configs.linux.bridge_settings import whole
+from multicast_harness.ingest.configs.linux.bridge_settings import parse_unsigned
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link
-from multicast_harness.ingest.configs.linux.ovs_settings import matters, take_column
+from multicast_harness.ingest.configs.linux.ovs_settings import can_affect_traffic, parse_column
 from multicast_harness.ingest.outputs.base.text import Line
 
 _NAMED = re.compile(r'^\s*(?P<what>Bridge|Port|Interface) "?(?P<name>[^"\s]+)"?$')
@@ -58,8 +58,10 @@ def _record(host: Host, lines: Sequence[Line]) -> None:
             _other_line(host, line)
     if not name:
         for line, match in columns:
-            fate = harmless_if(not matters(match["key"]))
-            host.decide(line, fate, note="this record has no name column" if matters(match["key"]) else "")
+            fate = harmless_if(not can_affect_traffic(match["key"]))
+            host.decide(
+                line, fate, note="this record has no name column" if can_affect_traffic(match["key"]) else ""
+            )
         return
     is_bridge = bool(_BRIDGE_COLUMNS & values.keys())
     link = host.link(name, Kind.BRIDGE) if is_bridge else host.link(name)
@@ -75,7 +77,7 @@ def _column(host: Host, link: Link, line: Line, column: re.Match[str], *, is_bri
     key, value = column["key"], column["value"].strip()
     with host.parsing(line, link.name) as decision:
         if key == "name":
-            decision.add(Fate.USED)
+            decision.add(LineStatus.USED)
         elif key == "ports":
             reason = "ports are listed only by UUID; add the output of ovs-vsctl show"
             decision.doubt_if(lambda: not link.tells_members, reason)
@@ -83,7 +85,7 @@ def _column(host: Host, link: Link, line: Line, column: re.Match[str], *, is_bri
             reason = "bond members are listed only by UUID; add the output of ovs-vsctl show"
             decision.doubt_if(lambda: link.kind is Kind.BOND and not link.members, reason)
         else:
-            decision.add(take_column(link, key, value, is_bridge=is_bridge))
+            decision.add(parse_column(link, key, value, is_bridge=is_bridge))
 
 
 def _other_line(host: Host, line: Line, *names: str) -> None:
@@ -107,22 +109,22 @@ def _show(host: Host, lines: Sequence[Line]) -> None:
             bridge, port = host.link(name, Kind.BRIDGE), None
             bridge.as_ovs()
             bridge.tells_members = True
-            host.decide(line, Fate.USED, name)
+            host.decide(line, LineStatus.USED, name)
             _columns(host, bridge, below, is_bridge=True)
         elif bridge is None or (port is None and keyword == "Interface"):
             for orphan in (line, *below):
                 host.decide(
-                    orphan, Fate.NOT_UNDERSTOOD, note="this line is not inside a Bridge or Port block"
+                    orphan, LineStatus.NOT_UNDERSTOOD, note="this line is not inside a Bridge or Port block"
                 )
         elif keyword == "Port":
             port = host.link(name)
             if name != bridge.name:
                 host.join(bridge.name, name, Kind.BRIDGE)
-            host.decide(line, Fate.USED, name)
+            host.decide(line, LineStatus.USED, name)
             _columns(host, port, below, is_bridge=False)
         elif port is not None:
             _interface(host, port, name, below)
-            host.decide(line, Fate.USED, name)
+            host.decide(line, LineStatus.USED, name)
 
 
 def _blocks(lines: Sequence[Line]) -> Iterator[tuple[str, str, Line, list[Line]]]:
@@ -161,14 +163,14 @@ def _interface(host: Host, port: Link, name: str, lines: Sequence[Line]) -> None
     if kind == "vxlan":
         link = host.link(name, Kind.VXLAN)
         link.tunnel = link.tunnel or Tunnel(name=name)
-        host.decide(values["type"][0], Fate.USED, name)
+        host.decide(values["type"][0], LineStatus.USED, name)
         tunnel_lines = [values[key][0] for key in ("type", "options") if key in values]
         if "options" in values:
             line, options = values["options"]
             for key, setting in _OPTION.findall(options):
                 host.decide(line, used_if(key == "key" or key in _TUNNEL), name)
                 if key == "key":
-                    link.tunnel.vni = whole(setting)
+                    link.tunnel.vni = parse_unsigned(setting)
                 elif key in _TUNNEL:
                     setattr(link.tunnel, _TUNNEL[key], setting)
     others = [line for line in lines if line not in tunnel_lines]

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate, worst
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus, worst_status
 from multicast_harness.ingest.configs.linux._decisions import harmless_if, used_if
-from multicast_harness.ingest.configs.linux.bridge_settings import switch, whole
+from multicast_harness.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
 from multicast_harness.ingest.configs.linux.links import Host, Kind, Link
 
 _OTHER = {
@@ -33,9 +33,9 @@ _DEFAULT_VALUE = re.compile(
 _SEPARATOR = "--"
 
 
-def take_command(host: Host, words: Sequence[str]) -> Fate:
+def parse_vsctl_command(host: Host, words: Sequence[str]) -> LineStatus:
     """Parse the arguments of ``ovs-vsctl``, which may contain several commands separated by ``--``."""
-    fates: list[Fate] = []
+    fates: list[LineStatus] = []
     part: list[str] = []
     for word in (*words, _SEPARATOR):
         if word != _SEPARATOR:
@@ -43,52 +43,54 @@ def take_command(host: Host, words: Sequence[str]) -> Fate:
         elif part:
             fates.append(_command(host, part))
             part = []
-    return worst(fates)
+    return worst_status(fates)
 
 
-def _command(host: Host, words: Sequence[str]) -> Fate:
+def _command(host: Host, words: Sequence[str]) -> LineStatus:
     match words:
         case ["remove", "Bridge" | "bridge", name, "other_config", key] if key == _NO_FLOOD:
             host.link(name, Kind.BRIDGE).bridge.pop("flood_unknown", None)
-            return Fate.USED
+            return LineStatus.USED
     if words[0] != "set" or len(words) < 4 or words[1].lower() not in {"bridge", "port", "interface"}:
         host.decision.is_host_wide = True
-        return Fate.NOT_UNDERSTOOD
+        return LineStatus.NOT_UNDERSTOOD
     is_bridge = words[1].lower() == "bridge"
     host.decision.is_host_wide |= "$" in words[2]
     link = host.link(words[2], Kind.BRIDGE if is_bridge else None)
-    fate = take_assignments(link, words[3:], is_bridge=is_bridge)
-    return Fate.NOT_UNDERSTOOD if "$" in words[2] else fate
+    fate = parse_assignments(link, words[3:], is_bridge=is_bridge)
+    return LineStatus.NOT_UNDERSTOOD if "$" in words[2] else fate
 
 
-def take_assignments(link: Link, words: Sequence[str], *, is_bridge: bool) -> Fate:
+def parse_assignments(link: Link, words: Sequence[str], *, is_bridge: bool) -> LineStatus:
     """Store ``column=value`` words, and return their worst status."""
     pairs = (word.partition("=") for word in words)
-    return worst(
+    return worst_status(
         [
-            take_column(link, column, value, is_bridge=is_bridge) if equals else Fate.NOT_UNDERSTOOD
+            parse_column(link, column, value, is_bridge=is_bridge) if equals else LineStatus.NOT_UNDERSTOOD
             for column, equals, value in pairs
         ]
     )
 
 
-def take_column(link: Link, column: str, value: str, *, is_bridge: bool) -> Fate:
+def parse_column(link: Link, column: str, value: str, *, is_bridge: bool) -> LineStatus:
     """Store one column of a bridge, port or interface, and return its status."""
     column, value = column.replace("other-config", "other_config"), value.strip('"')
     if column == "other_config" and value.strip("{}"):
         pairs = _PAIR.findall(value)
-        fates = [take_column(link, f"{column}:{key}", text, is_bridge=is_bridge) for key, text in pairs]
-        return worst(fates) if len(pairs) == value.count("=") > 0 else Fate.NOT_UNDERSTOOD
-    if value not in {"[]", "{}"} and (take_bridge if is_bridge else take_port)(link, column, value):
+        fates = [parse_column(link, f"{column}:{key}", text, is_bridge=is_bridge) for key, text in pairs]
+        return worst_status(fates) if len(pairs) == value.count("=") > 0 else LineStatus.NOT_UNDERSTOOD
+    if value not in {"[]", "{}"} and (parse_bridge_column if is_bridge else parse_port_column)(
+        link, column, value
+    ):
         return used_if(column != "bond_mode" or link.bond["mode"] in {value, "lacp"})
-    return harmless_if(not matters(column) or _DEFAULT_VALUE.fullmatch(f"{column}={value}"))
+    return harmless_if(not can_affect_traffic(column) or _DEFAULT_VALUE.fullmatch(f"{column}={value}"))
 
 
-def take_bridge(link: Link, column: str, value: str) -> bool:
+def parse_bridge_column(link: Link, column: str, value: str) -> bool:
     """Store a bridge column. Return False if it contains no known setting."""
     link.as_ovs()
     column, _, key = column.partition(":")
-    if column == "mcast_snooping_enable" and (on := switch(value)) is not None:
+    if column == "mcast_snooping_enable" and (on := parse_boolean(value)) is not None:
         link.bridge["snooping"] = on
         return True
     if column == "fail_mode" and value.strip("[]"):
@@ -102,26 +104,26 @@ def take_bridge(link: Link, column: str, value: str) -> bool:
 
 
 def _other(link: Link, key: str, value: str) -> bool:
-    if key == _NO_FLOOD and (on := switch(value)) is not None:
+    if key == _NO_FLOOD and (on := parse_boolean(value)) is not None:
         link.bridge["flood_unknown"] = not on
         return True
-    number = whole(value)
+    number = parse_unsigned(value)
     if key in _OTHER and number is not None:
         link.bridge[_OTHER[key]] = number
         return True
     return False
 
 
-def matters(column: str) -> bool:
+def can_affect_traffic(column: str) -> bool:
     """Return whether a column can affect cluster traffic. Unknown columns can."""
     return not _HARMLESS_COLUMN.fullmatch(column)
 
 
-def take_port(link: Link, column: str, value: str) -> bool:
+def parse_port_column(link: Link, column: str, value: str) -> bool:
     """Store a port or interface column. Return False if it contains no known setting."""
     column, _, key = column.partition(":")
     value = value.strip('"')
-    number = whole(value)
+    number = parse_unsigned(value)
     if column == "tag" and number is not None:
         link.access = number
     elif column == "trunks":
@@ -136,7 +138,7 @@ def take_port(link: Link, column: str, value: str) -> bool:
         link.bond.setdefault("mode", value)
     elif (column, key) == ("other_config", "lacp-time"):
         link.bond["lacp_rate"] = value
-    elif column == "other_config" and key in _PORT_OTHER and (on := switch(value)) is not None:
+    elif column == "other_config" and key in _PORT_OTHER and (on := parse_boolean(value)) is not None:
         link.port[_PORT_OTHER[key]] = on
     else:
         return False

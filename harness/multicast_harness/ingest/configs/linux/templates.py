@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.outputs.base.text import Line
 
 _FOR = re.compile(r"^\s*% ?for (?P<names>\w+(?: ?, ?\w+)*) in (?P<what>.{1,400}?)\s*:?$")
@@ -25,7 +25,7 @@ _MAX_LINES = 40_000
 _NOTE = "this Mako template could not be expanded"
 
 
-def written_out(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Line]:
+def expand_templates(ledger: LineCoverage, lines: Sequence[Line]) -> Iterator[Line]:
     """Yield the lines with all loops expanded. Generated lines keep their source line numbers."""
     left, at = _MAX_LINES, 0
     while at < len(lines):
@@ -35,7 +35,7 @@ def written_out(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Line]:
             yield line
             continue
         if line.text.lstrip().startswith("%%") or line.text.lstrip().startswith("##"):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             continue
         end = _end(lines, line, at)
         body = lines[at:end]
@@ -44,11 +44,11 @@ def written_out(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Line]:
         if loop is None or lines_made > left or any(_TEMPLATE.match(body_line.text) for body_line in body):
             for skipped in lines[at - 1 : end + 1]:
                 if skipped.text.strip():
-                    ledger.doubt(skipped, _NOTE)
+                    ledger.mark_not_understood(skipped, _NOTE)
         else:
             left -= lines_made
             for skipped in (line, *lines[end : end + 1]):
-                ledger.use(skipped)
+                ledger.mark_used(skipped)
             yield from loop.written_out(body)
         at = end + 1
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Ledger, topic_of_keyword
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, topic_of_keyword
 from multicast_harness.ingest.configs.switches.routeros_tables import Row, Tables
 
 _ALWAYS = "comment|disabled|name"
@@ -71,7 +71,7 @@ _OTHER_MENUS = (
 _PORT_MENUS = frozenset({"interface bonding", "interface ethernet", "interface ethernet switch port"})
 
 
-def account_for_lines(found: Tables, ledger: Ledger) -> None:
+def account_for_lines(found: Tables, ledger: LineCoverage) -> None:
     """Set the status of every row's lines, and of the lines that name the menus."""
     bridged = {row.get("interface") for row in found.of("interface bridge port")}
     for menu, line in found.unclear:
@@ -101,7 +101,7 @@ def _assess(menu: str) -> tuple[Impact, str]:
     return Impact.UNMODELLED, f"/{menu} is not modelled"
 
 
-def _record(menu: str, row: Row, ledger: Ledger) -> None:
+def _record(menu: str, row: Row, ledger: LineCoverage) -> None:
     """Record each property of a row on the last line that sets it."""
     port = row.get("interface") if menu == "interface bridge port" else ""
     port = row.get("name", "default-name") if menu in _PORT_MENUS else port
@@ -115,15 +115,15 @@ def _record(menu: str, row: Row, ledger: Ledger) -> None:
         ledger.about(line, port)
 
 
-def _use(found: Tables, ledger: Ledger, menu: str, row: Row) -> None:
+def _use(found: Tables, ledger: LineCoverage, menu: str, row: Row) -> None:
     known = _KNOWN[menu]
     for line in row.lines:
         settings = (clause.text for clause in ledger.clauses(line))
         keys = [text.partition("=")[0] for text in settings if not known.fullmatch(text)]
         if unknown := [key for key in keys if not known.fullmatch(key)]:
-            ledger.doubt(line, f"the property {', '.join(unknown)} is not modelled")
+            ledger.mark_not_understood(line, f"the property {', '.join(unknown)} is not modelled")
             ledger.set_topic(line, topic_of_keyword(" ".join(unknown)))
             continue
-        ledger.use(line)
+        ledger.mark_used(line)
         if line.number in found.menus:
-            ledger.use(found.menus[line.number])
+            ledger.mark_used(found.menus[line.number])

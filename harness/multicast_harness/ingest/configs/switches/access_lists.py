@@ -28,7 +28,7 @@ def access_lists(found: Iterable[Statement]) -> Mapping[str, Sequence[Sequence[s
     return lists
 
 
-def dropped(rules: Sequence[Sequence[str]]) -> str:
+def dropped_protocol(rules: Sequence[Sequence[str]]) -> str:
     """Return the first protocol, IGMP or UDP, whose multicast traffic the rules may drop.
 
     Return an empty string if both pass.

@@ -11,8 +11,8 @@ from __future__ import annotations
 import re
 
 from multicast_harness.ingest.configs.base import ports
-from multicast_harness.ingest.configs.base.line_coverage import Ledger, vlan_subject
-from multicast_harness.ingest.configs.base.model import Device, Groups, Port, Routed, State, state
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
+from multicast_harness.ingest.configs.base.model import Device, Groups, Port, RoutedInterface, State, state
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.switches import interfaces
@@ -48,28 +48,28 @@ _QUERIER: dict[tuple[str, ...], str] = {
 }
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     read_heading(ledger, device, _HEADING)
     device.snooping.state, device.querier.state = _default_state(device), State.DEFAULT_DISABLED
     read_each(sections(ledger, _GRAMMAR), _READERS, device, ledger)
-    interfaces.give_addresses(device, is_needed=True)
+    interfaces.assign_querier_addresses(device, is_needed=True)
 
 
 # --- VLANs and their snooping -------------------------------------------------------------------------------
 
 
-def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     numbers = vlans(" ".join(statement.words[1:]))
     if numbers is None or statement.is_no:
         return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     about(ledger, statement, *map(vlan_subject, numbers))
     for number in numbers:
         vlan = device.vlan(number)
         for child in statement.children:
             match child.words:
                 case ("name", _, *_):
-                    vlan.name = interfaces.title(child)
+                    vlan.name = interfaces.parse_name(child)
                 case ("shutdown",):
                     vlan.is_down = not child.is_no
                 case ("ip" | "ipv6" as family, "igmp" | "mld", "snooping", *rest):
@@ -78,7 +78,7 @@ def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
                         continue
                 case _:
                     continue
-            ledger.use(child.line)
+            ledger.mark_used(child.line)
 
 
 def _snooping(groups: Groups, rest: tuple[str, ...], vlan: int, *, is_no: bool) -> bool:
@@ -92,16 +92,16 @@ def _snooping(groups: Groups, rest: tuple[str, ...], vlan: int, *, is_no: bool) 
         case ("enable" | "disable" as how,):
             snooping.state = state((how == "enable") != is_no)
         case ("static-group" | "static", *_, group) if interfaces.is_group(group):
-            interfaces.enter_group(groups, group, vlan, is_no=is_no)
-        case (how, which) if how in _PORTS and (listed := ports.listed(which)) is not None:
+            interfaces.set_static_group(groups, group, vlan, is_no=is_no)
+        case (how, which) if how in _PORTS and (listed := ports.parse_port_list(which)) is not None:
             if not is_no:
                 interfaces.add_ports(snooping.settings, _PORTS[how], listed)
         case _:
-            return interfaces.take_number(snooping.settings, _SNOOPING, rest, is_no=is_no)
+            return interfaces.parse_numeric_setting(snooping.settings, _SNOOPING, rest, is_no=is_no)
     return True
 
 
-def _global_setting(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _global_setting(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     snooping = device.snooping if statement.begins("ip") else device.mld.snooping
     settings = snooping.settings
     match statement.words[3:]:
@@ -111,11 +111,13 @@ def _global_setting(device: Device, statement: Statement, ledger: Ledger) -> Non
             settings["drop_unknown"] = False if statement.is_no else how[0] if how else True
         case ("filter-unknown-mcast",):
             settings["drop_unknown"] = not statement.is_no
-        case ("fastlearn", which) if not statement.is_no and (listed := ports.listed(which)) is not None:
+        case ("fastlearn", which) if (
+            not statement.is_no and (listed := ports.parse_port_list(which)) is not None
+        ):
             interfaces.add_ports(settings, "fast_learn", listed)
         case _:
             return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
 
 
 def _default_state(device: Device) -> State:
@@ -128,14 +130,14 @@ def _default_state(device: Device) -> State:
 # --- interfaces ---------------------------------------------------------------------------------------------
 
 
-def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     if (joined := _INTERFACE.match(" ".join(statement.words))) is not None:
         statement.words = ("interface", *joined.groups(), *statement.words[3:])
     kind = statement.words[1]
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     if kind == "lag":
         if len(statement.words) == 2:
-            ledger.doubt(statement.line, "the LAG number is missing")
+            ledger.mark_not_understood(statement.line, "the LAG number is missing")
             return
         lag = device.lag(f"lag {statement.words[2]}")
         lag.bundling = lag.bundling or "static"
@@ -147,12 +149,12 @@ def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
     if is_routed:
         _routed(device, statement, ledger)
         return
-    for name in (f"lag {statement.words[2]}",) if kind == "lag" else ports.listed(kind) or (kind,):
+    for name in (f"lag {statement.words[2]}",) if kind == "lag" else ports.parse_port_list(kind) or (kind,):
         port = device.lag(name) if kind == "lag" else device.port(name)
         about(ledger, statement, name)
         for child in statement.children:
             if _of_port(device, port, child):
-                ledger.use(child.line)
+                ledger.mark_used(child.line)
 
 
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
@@ -160,7 +162,7 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
         case ("routing",):
             port.mode = port.mode if child.is_no else "routed"
         case ("lag", number) if not child.is_no:
-            interfaces.bundle(device, port, f"lag {number}", "")
+            interfaces.add_to_lag(device, port, f"lag {number}", "")
         case ("lacp", "mode", *_):
             port.bundling = "static" if child.is_no else "lacp"
         case ("rate-limit", "multicast", *limit) if not child.is_no:
@@ -190,30 +192,30 @@ def _of_vlans(device: Device, port: Port, child: Statement) -> bool:
         case ("vlan", "trunk", "allowed", *which) if which and not child.is_no:
             port.mode = "trunk"
             earlier = ("add",) if port.allowed and which != ["all"] else ()
-            return interfaces.allow(device, port, (*earlier, *which))
+            return interfaces.parse_allowed_vlans(device, port, (*earlier, *which))
         case _:
-            return interfaces.take_port(device, port, child)
+            return interfaces.parse_port_command(device, port, child)
     return True
 
 
-def _routed(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     name = " ".join(statement.words[1:3])
-    found = device.routed.setdefault(name, Routed(name=name))
+    found = device.routed.setdefault(name, RoutedInterface(name=name))
     numbers = vlans(statement.words[2]) if name.startswith("vlan ") else None
     if numbers:
         found.vlan = numbers[0]
         device.named.add(found.vlan)
     about(ledger, statement, found.subject)
     for child in statement.children:
-        is_known = interfaces.take_routed(found, child)
+        is_known = interfaces.parse_routed_command(found, child)
         for groups, words in ((device, ("ip", "igmp")), (device.mld, ("ipv6", "mld"))):
             if (rest := child.after(*words)) is not None and not is_known and found.vlan is not None:
                 is_known = _querier(groups, found.vlan, rest, is_no=child.is_no)
         if is_known:
-            ledger.use(child.line)
+            ledger.mark_used(child.line)
     if found.vlan is not None:
         _switch_querier(device, found.vlan, asks=found.settings.get("igmp") is True)
-        _switch_querier(device.mld, found.vlan, asks=found.asks_mld)
+        _switch_querier(device.mld, found.vlan, asks=found.is_mld_querier)
         found.runs_mld = False  # the querier now holds this state
         if "igmp_version" in found.settings and found.vlan in device.querier.vlans:
             device.querier.of(found.vlan).settings["version"] = found.settings["igmp_version"]
@@ -239,9 +241,9 @@ def _querier(groups: Groups, vlan: int, rest: tuple[str, ...], *, is_no: bool) -
         case ("querier",):
             querier.state = state(not is_no)
         case ("static-group", group) if interfaces.is_group(group):
-            interfaces.enter_group(groups, group, vlan, is_no=is_no)
+            interfaces.set_static_group(groups, group, vlan, is_no=is_no)
         case _:
-            return interfaces.take_number(querier.settings, _QUERIER, rest, is_no=is_no)
+            return interfaces.parse_numeric_setting(querier.settings, _QUERIER, rest, is_no=is_no)
     return True
 
 

@@ -15,14 +15,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from multicast_harness.assumptions import AssumptionTopic
 from multicast_harness.ingest.configs.base import ports
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Ledger, vlan_subject
-from multicast_harness.ingest.configs.base.model import Device, Groups, Port, Routed, State, state
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
+from multicast_harness.ingest.configs.base.model import Device, Groups, Port, RoutedInterface, State, state
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.switches import interfaces
-from multicast_harness.ingest.configs.switches.access_lists import access_lists, dropped
+from multicast_harness.ingest.configs.switches.access_lists import access_lists, dropped_protocol
 from multicast_harness.ingest.configs.syntax._clauses import about
-from multicast_harness.ingest.configs.syntax.blocks import Statement, every, statements
+from multicast_harness.ingest.configs.syntax.blocks import Statement, statements, walk_statements
 from multicast_harness.ingest.configs.syntax.sections import read_each
 
 _SVI = re.compile(r"^(?:vlan|ve|irb)[ .]?(?P<vlan>\d{1,4})$", re.IGNORECASE)
@@ -77,12 +77,12 @@ _SWITCHES = {
 }
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     device.snooping.state = State.DEFAULT_ENABLED
     read_statements(device, statements(ledger), ledger)
 
 
-def read_statements(device: Device, found: Sequence[Statement], ledger: Ledger) -> None:
+def read_statements(device: Device, found: Sequence[Statement], ledger: LineCoverage) -> None:
     """Parse IOS-style statements. The caller must already have set the default snooping state."""
     device.querier.state = State.DEFAULT_DISABLED
     _note_defaults(found, ledger)
@@ -98,21 +98,23 @@ def read_statements(device: Device, found: Sequence[Statement], ledger: Ledger) 
     _restrict_to_trunk_groups(device)
 
 
-def _note_defaults(block: Sequence[Statement], ledger: Ledger) -> None:
+def _note_defaults(block: Sequence[Statement], ledger: LineCoverage) -> None:
     """Account for ``default`` lines. They are harmless unless they reset an earlier line of the block."""
     earlier: set[tuple[str, ...]] = set()
     for statement in block:
         if not statement.is_default:
             earlier.update(statement.words[:length] for length in range(1, _MAX_KEYWORDS))
         elif statement.begins("interface") or statement.words[: _MAX_KEYWORDS - 1] in earlier:
-            ledger.doubt(statement.line, "resetting earlier lines to their defaults is not modelled")
+            ledger.mark_not_understood(
+                statement.line, "resetting earlier lines to their defaults is not modelled"
+            )
         else:
             ledger.assess(
                 statement.line, Impact.ON_CHANGE, "this line is assumed to restate a default setting"
             )
 
 
-def _take_policies(device: Device, found: Sequence[Statement], ledger: Ledger) -> None:
+def _take_policies(device: Device, found: Sequence[Statement], ledger: LineCoverage) -> None:
     """Take the MTU of all ports from the system's ``network-qos`` policy (Nexus 3000 and 5000)."""
     applied = {
         child.words[-1]
@@ -122,13 +124,13 @@ def _take_policies(device: Device, found: Sequence[Statement], ledger: Ledger) -
     }
     for statement in found:
         if statement.begins("policy-map", "type", "network-qos"):
-            for child in every(statement.children):
+            for child in walk_statements(statement.children):
                 if child.begins("mtu") and statement.words[-1] in applied:
-                    device.mtu = max(device.mtu or 0, interfaces.whole(child.words[1:]) or 0) or None
-                    ledger.use(child.line)
+                    device.mtu = max(device.mtu or 0, interfaces.parse_integer(child.words[1:]) or 0) or None
+                    ledger.mark_used(child.line)
 
 
-def _check_access_lists(device: Device, found: Sequence[Statement], ledger: Ledger) -> None:
+def _check_access_lists(device: Device, found: Sequence[Statement], ledger: LineCoverage) -> None:
     """Flag the access lists on switch ports that may drop multicast, which scenarios cannot model."""
     lists = access_lists(found)
     for statement in found:
@@ -139,9 +141,9 @@ def _check_access_lists(device: Device, found: Sequence[Statement], ledger: Ledg
                     ledger.set_topic(child.line, AssumptionTopic.MULTICAST_CONTROL)
                     if name not in lists:
                         note = f"access list {name} is not defined in the input and may drop multicast"
-                        ledger.doubt(child.line, note)
-                    elif protocol := dropped(lists[name]):
-                        ledger.doubt(child.line, f"the access list {name} may drop {protocol}")
+                        ledger.mark_not_understood(child.line, note)
+                    elif protocol := dropped_protocol(lists[name]):
+                        ledger.mark_not_understood(child.line, f"the access list {name} may drop {protocol}")
                     else:
                         ledger.assess(child.line, Impact.ON_CHANGE, "access lists are not modelled")
 
@@ -153,42 +155,42 @@ def _restrict_to_trunk_groups(device: Device) -> None:
         own = set(str(port.settings.get("trunk_groups", "")).split())
         lacking = [str(vlan.number) for vlan in kept if own.isdisjoint(vlan.trunk_groups)]
         if port.mode == "trunk" and lacking:
-            interfaces.allow(device, port, ("remove", ",".join(lacking)))
+            interfaces.parse_allowed_vlans(device, port, ("remove", ",".join(lacking)))
 
 
 # --- the switch ---------------------------------------------------------------------------------------------
 
 
-def _version(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _version(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     device.release = statement.rest
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
 
 
-def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     if statement.begins("vlan", "configuration"):
         _vlan_configuration(device, statement, ledger)
         return
-    for number in interfaces.declared(device, statement, " ".join(statement.words[1:]), ledger):
+    for number in interfaces.declare_vlans(device, statement, " ".join(statement.words[1:]), ledger):
         vlan = device.vlan(number)
         for child in statement.children:
             if child.begins("name"):
                 vlan.name = child.rest
-                ledger.use(child.line)
+                ledger.mark_used(child.line)
             elif child.begins("shutdown") or child.begins("state", "suspend"):
                 vlan.is_down = not child.is_no
-                ledger.use(child.line)
+                ledger.mark_used(child.line)
             elif child.begins("trunk", "group"):
                 vlan.trunk_groups.update(child.words[2:])
-                ledger.use(child.line)
+                ledger.mark_used(child.line)
 
 
-def _vlan_configuration(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _vlan_configuration(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a ``vlan configuration`` block, where NX-OS keeps per-VLAN snooping settings."""
     numbers = vlans(" ".join(statement.words[2:]))
     if numbers is None:
-        ledger.doubt(statement.line, "expected a valid VLAN list")
+        ledger.mark_not_understood(statement.line, "expected a valid VLAN list")
         return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     device.named.update(numbers)
     about(ledger, statement, *map(vlan_subject, numbers))
     for child in statement.children:
@@ -196,23 +198,23 @@ def _vlan_configuration(device: Device, statement: Statement, ledger: Ledger) ->
             rest = child.after(*words)
             taken = [_set(groups, rest, number, is_no=child.is_no) for number in numbers if rest is not None]
             if taken and all(taken):
-                ledger.use(child.line)
+                ledger.mark_used(child.line)
 
 
-def _snooping(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _snooping(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse ``ip igmp snooping`` or ``ipv6 mld snooping``, either global or with ``vlan V``."""
     groups, rest = device if statement.begins(*_IGMP) else device.mld, statement.words[3:]
     if rest[:1] != ("vlan",):
         taken = [_set(groups, rest, None, is_no=statement.is_no)]
     elif (numbers := vlans("".join(rest[1:2]))) is None:
-        ledger.doubt(statement.line, "expected a valid VLAN list")
+        ledger.mark_not_understood(statement.line, "expected a valid VLAN list")
         return
     else:
         device.named.update(numbers)
         ledger.about(statement.line, *map(vlan_subject, numbers))
         taken = [_set(groups, rest[2:], number, is_no=statement.is_no) for number in numbers]
     if all(taken):
-        ledger.use(statement.line)
+        ledger.mark_used(statement.line)
 
 
 def _set(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool) -> bool:
@@ -228,7 +230,7 @@ def _set(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool
         case ("static" | "static-group" | "member", group, "interface", *port) if (
             interfaces.is_group(group) and vlan
         ):
-            interfaces.enter_group(groups, group, vlan, ["".join(port)], is_no=is_no)
+            interfaces.set_static_group(groups, group, vlan, ["".join(port)], is_no=is_no)
         case ("tcn", "query", "solicit"):
             snooping.settings["on_topology_change"] = "flood" if is_no else "solicit"
         case ("tcn", "flood", "query", "count", count) if count.isdecimal() and not is_no:
@@ -240,8 +242,8 @@ def _set(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool
         case _:
             of_querier = (groups.querier if vlan is None else groups.querier.of(vlan)).settings
             # NX-OS puts the querier settings directly after "snooping".
-            is_snooping = interfaces.take_number(snooping.settings, _SNOOPING, rest, is_no=is_no)
-            return is_snooping or interfaces.take_number(of_querier, _QUERIER, rest, is_no=is_no)
+            is_snooping = interfaces.parse_numeric_setting(snooping.settings, _SNOOPING, rest, is_no=is_no)
+            return is_snooping or interfaces.parse_numeric_setting(of_querier, _QUERIER, rest, is_no=is_no)
     return True
 
 
@@ -261,21 +263,21 @@ def _querier(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: 
             if not is_no:
                 querier.settings["address"] = address
         case _:
-            return interfaces.take_number(querier.settings, _QUERIER, rest, is_no=is_no)
+            return interfaces.parse_numeric_setting(querier.settings, _QUERIER, rest, is_no=is_no)
     return True
 
 
 # --- interfaces ---------------------------------------------------------------------------------------------
 
 
-def _interfaces(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _interfaces(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a block such as ``interface Gi1/0/1`` or ``interface range Gi1/0/1 - 4, Gi1/0/9``."""
     if _TUNNEL.match(statement.rest):
         return
     if statement.is_no:
-        ledger.doubt(statement.line, "removing an interface is not modelled")
+        ledger.mark_not_understood(statement.line, "removing an interface is not modelled")
         return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     _note_defaults(statement.children, ledger)
     children = [child for child in statement.children if not child.is_default]
     for name in _listed(statement.rest):
@@ -289,7 +291,7 @@ def _listed(text: str) -> Iterator[str]:
     for part in parts if all(parts) else ():
         if part is not None:
             first, last = part["first"], part["last"]
-            yield from ports.span(first, last) or (first,) if last else (first,)
+            yield from ports.expand_port_range(first, last) or (first,) if last else (first,)
     if not all(parts):
         yield text
 
@@ -302,7 +304,7 @@ def _expand_abbreviations(name: str) -> str:
     return f"{full}{short['number']}" if short is not None and len(full) > len(kind) else name
 
 
-def _interface(device: Device, name: str, children: Sequence[Statement], ledger: Ledger) -> str:
+def _interface(device: Device, name: str, children: Sequence[Statement], ledger: LineCoverage) -> str:
     """Parse the lines of one interface, and return the subject of those lines."""
     name = _expand_abbreviations(name)
     if (lag := _LAG.match(name)) is not None:
@@ -313,7 +315,7 @@ def _interface(device: Device, name: str, children: Sequence[Statement], ledger:
     port = device.lag(name) if lag is not None else device.port(name)
     for child in children:
         if _of_port(device, port, child):
-            ledger.use(child.line)
+            ledger.mark_used(child.line)
     return name
 
 
@@ -328,18 +330,18 @@ def _is_routed(name: str, children: Sequence[Statement]) -> bool:
     return has_address and not any(child.begins("switchport") for child in children)
 
 
-def _routed(device: Device, name: str, children: Iterable[Statement], ledger: Ledger) -> None:
+def _routed(device: Device, name: str, children: Iterable[Statement], ledger: LineCoverage) -> None:
     svi = _SVI.match(name)
-    found = device.routed.setdefault(name, Routed(name=name, vlan=int(svi["vlan"]) if svi else None))
+    found = device.routed.setdefault(name, RoutedInterface(name=name, vlan=int(svi["vlan"]) if svi else None))
     for child in children:
         match child.words:
             case ("encapsulation", _, vlan, *_) if (numbers := vlans(vlan)) is not None:
                 found.vlan = numbers[0]
             case ("channel-group", *_):
                 pass
-            case _ if not interfaces.take_routed(found, child):
+            case _ if not interfaces.parse_routed_command(found, child):
                 continue
-        ledger.use(child.line)
+        ledger.mark_used(child.line)
     if found.vlan is not None:
         device.named.add(found.vlan)
     found.runs_igmp = device.platform == "arista-eos" and found.settings.get("igmp") is True
@@ -348,7 +350,7 @@ def _routed(device: Device, name: str, children: Iterable[Statement], ledger: Le
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
         case ("channel-group", number, *mode) if not child.is_no:
-            interfaces.bundle(device, port, _lag(device, number), "lacp" if _is_lacp(mode) else "static")
+            interfaces.add_to_lag(device, port, _lag(device, number), "lacp" if _is_lacp(mode) else "static")
         case ("channel-group", *_) if not port.lag:
             pass
         case ("vpc" | "mlag", number) if number.isdecimal():
@@ -360,9 +362,9 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
         case ("switchport", "trunk", "group", group):
             port.settings["trunk_groups"] = f"{port.settings.get('trunk_groups', '')} {group}".strip()
         case ("l2", "mtu", *size):
-            port.mtu = interfaces.whole(size)
+            port.mtu = interfaces.parse_integer(size)
         case _:
-            return interfaces.take_port(device, port, child)
+            return interfaces.parse_port_command(device, port, child)
     return True
 
 
@@ -374,25 +376,25 @@ def _is_lacp(mode: Sequence[str]) -> bool:
     return mode[:1] == ["mode"] and mode[1:2] != ["on"]
 
 
-def _mld(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _mld(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse Arista's ``mld snooping`` block, which lists the VLANs with MLD snooping."""
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     for child in statement.children:
         for number in vlans(child.rest) or () if child.begins("vlan") else ():
             device.named.add(number)
             device.mld.snooping.of(number).state = state(not child.is_no)
-            ledger.use(child.line)
+            ledger.mark_used(child.line)
 
 
-def _system_mtu(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _system_mtu(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a line such as ``system mtu 9198``.
 
     Older switches add ``jumbo`` for gigabit ports and ``routing`` for routed ports.
     """
     if statement.words[2:3] != ("routing",):
-        size = interfaces.whole(statement.words[3 if statement.words[2:3] == ("jumbo",) else 2 :])
+        size = interfaces.parse_integer(statement.words[3 if statement.words[2:3] == ("jumbo",) else 2 :])
         device.mtu = max(device.mtu or 0, size or 0) or None
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
 
 
 _READERS = (

@@ -11,12 +11,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.base.model import Device, Groups, State
 from multicast_harness.ingest.configs.base.platform import FRAME_HEADER, Platform
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.switches.cisco import read_statements
-from multicast_harness.ingest.configs.switches.interfaces import title
+from multicast_harness.ingest.configs.switches.interfaces import parse_name
 from multicast_harness.ingest.configs.syntax.blocks import Statement, statements
 
 _FILTERING = ("bridge", "multicast", "filtering")
@@ -27,7 +27,7 @@ _JUMBO = 9216
 _UNREGISTERED = ("bridge", "multicast", "unregistered", "filtering")
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     found = statements(ledger)
     device.snooping.state = State.DEFAULT_DISABLED
     read_statements(device, found, ledger)
@@ -36,12 +36,12 @@ def _read(ledger: Ledger, device: Device) -> None:
     for statement in found:
         if statement.begins(*_FILTERING):
             filters = not statement.is_no
-            ledger.use(statement.line)
+            ledger.mark_used(statement.line)
         elif statement.begins("port", "jumbo-frame"):
             device.mtu = None if statement.is_no else _JUMBO
-            ledger.use(statement.line)
+            ledger.mark_used(statement.line)
         elif statement.begins("vlan", "database"):
-            ledger.use(statement.line)
+            ledger.mark_used(statement.line)
         elif statement.begins("interface"):
             _interface(device, statement, ledger)
     for groups in (device, device.mld):
@@ -59,7 +59,7 @@ def _read(ledger: Ledger, device: Device) -> None:
             querier.settings.setdefault("interval", interval)
 
 
-def _skip_header(ledger: Ledger) -> None:
+def _skip_header(ledger: LineCoverage) -> None:
     """Skip the file header, which repeats the host name and the firmware version and ends with ``@``."""
     texts = [line.text.strip() for line in ledger.lines]
     start = texts.index(_HEADER) if _HEADER in texts else len(texts)
@@ -67,7 +67,7 @@ def _skip_header(ledger: Ledger) -> None:
     length = next((index + 1 for index, text in enumerate(header) if text == "@"), min(len(header), 2))
     for index, line in enumerate(ledger.lines[start : start + length]):
         if index < 2:
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         elif not ledger.is_decided(line):
             ledger.assess(line, Impact.ON_CHANGE, "the firmware version and system mode are not modelled")
 
@@ -80,7 +80,7 @@ def _apply_global_state(groups: Groups, *, filters: bool) -> None:
             feature.state = State.DEFAULT_DISABLED if is_on else State.DISABLED
 
 
-def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     numbers: Sequence[int] = (
         vlans(statement.words[2]) or ()
         if statement.begins("interface", "vlan") and statement.words[2:]
@@ -89,14 +89,14 @@ def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
     for child in statement.children:
         if child.begins("name"):
             for number in numbers:
-                device.vlan(number).name = title(child)
+                device.vlan(number).name = parse_name(child)
         elif child.begins("bridge", "multicast", "mode") and child.words[3:]:
             for number in numbers:
                 lookup = "mac" if child.words[3] == "mac-group" else "ip"
                 device.snooping.of(number).settings["lookup"] = lookup
-            ledger.use(child.line)
+            ledger.mark_used(child.line)
         elif child.begins(*_UNREGISTERED) and not child.is_no:
-            ledger.doubt(child.line, "this port does not forward unregistered multicast groups")
+            ledger.mark_not_understood(child.line, "this port does not forward unregistered multicast groups")
 
 
 PLATFORMS = (

@@ -10,12 +10,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import ANOTHER, Ledger, topic_of_keyword
+from multicast_harness.ingest.configs.base.line_coverage import (
+    SECOND_CONFIGURATION,
+    LineCoverage,
+    topic_of_keyword,
+)
 from multicast_harness.ingest.configs.base.model import Device, Feature, Groups, Settings, State, state
 from multicast_harness.ingest.configs.base.platform import FRAME_HEADER, Platform
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.switches import interfaces
-from multicast_harness.ingest.configs.switches.comware_ports import listed, read_interface
+from multicast_harness.ingest.configs.switches.comware_ports import parse_interface_list, read_interface
 from multicast_harness.ingest.configs.syntax.blocks import Statement
 from multicast_harness.ingest.configs.syntax.comware_views import views
 
@@ -58,7 +62,7 @@ _OPTIONS = {
 }
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     device.snooping.state = State.DEFAULT_DISABLED
     device.querier.state = State.DEFAULT_DISABLED
     device.snooping.settings["feature"] = State.DEFAULT_DISABLED.value
@@ -66,14 +70,14 @@ def _read(ledger: Ledger, device: Device) -> None:
     for statement in views(ledger):
         match statement.words:
             case ("sysname", *_) if device.host and statement.rest != device.host:
-                ledger.doubt(statement.line, ANOTHER)
+                ledger.mark_not_understood(statement.line, SECOND_CONFIGURATION)
                 break
             case ("sysname", *_):
                 device.host = "" if statement.is_no else statement.rest
-                ledger.use(statement.line)
+                ledger.mark_used(statement.line)
             case ("version", *_):
                 device.release = device.release or statement.rest
-                ledger.use(statement.line)
+                ledger.mark_used(statement.line)
             case ("vlan", *which):
                 _vlan(device, statement, " ".join(which), ledger)
             case ("igmp-snooping" | "mld-snooping" as word, *rest):
@@ -94,7 +98,7 @@ def _groups(device: Device, word: str) -> Groups:
     return device if word == "igmp-snooping" else device.mld
 
 
-def _about(device: Device, ledger: Ledger) -> None:
+def _about(device: Device, ledger: LineCoverage) -> None:
     """Read the release from a comment such as ``!Software Version V200R019C10``."""
     for line in ledger.lines:
         text = line.text.strip()
@@ -128,11 +132,11 @@ def _apply_global_state(groups: Groups) -> None:
 # --- VLANs and snooping -------------------------------------------------------------------------------------
 
 
-def _vlan(device: Device, statement: Statement, which: str, ledger: Ledger) -> None:
-    numbers = interfaces.declared(device, statement, which.removeprefix("batch").strip(), ledger)
+def _vlan(device: Device, statement: Statement, which: str, ledger: LineCoverage) -> None:
+    numbers = interfaces.declare_vlans(device, statement, which.removeprefix("batch").strip(), ledger)
     for child in statement.children if numbers else ():
         if _in_vlan(device, child, numbers):
-            ledger.use(child.line)
+            ledger.mark_used(child.line)
 
 
 def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
@@ -151,7 +155,7 @@ def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
         case ("l2-multicast", "forwarding-mode", mode):
             for number in numbers:
                 device.snooping.of(number).settings["lookup"] = mode
-        case ("port", *ports) if (names := listed(ports)) and not child.is_no:
+        case ("port", *ports) if (names := parse_interface_list(ports)) and not child.is_no:
             for name in names:
                 device.port(name).vlan = numbers[0]
                 device.port(name).mode = "access"
@@ -160,7 +164,7 @@ def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
     return True
 
 
-def _system(groups: Groups, statement: Statement, rest: list[str], ledger: Ledger) -> None:
+def _system(groups: Groups, statement: Statement, rest: list[str], ledger: LineCoverage) -> None:
     """Parse ``igmp-snooping`` or ``mld-snooping`` in the system view.
 
     The command opens a separate view, except on VRP, where it is a single line.
@@ -168,14 +172,14 @@ def _system(groups: Groups, statement: Statement, rest: list[str], ledger: Ledge
     if rest in ([], ["enable"]):
         groups.snooping.settings["feature"] = state(not statement.is_no).value
         groups.snooping.state = State.DISABLED if statement.is_no else groups.snooping.state
-        ledger.use(statement.line)
+        ledger.mark_used(statement.line)
     elif _snooping(groups, statement, rest, None):
-        ledger.use(statement.line)
+        ledger.mark_used(statement.line)
     for child in statement.children:
         if _in_snooping(groups, child):
-            ledger.use(child.line)
+            ledger.mark_used(child.line)
         else:
-            ledger.doubt(child.line, f"unrecognised command in the {statement.words[0]} view")
+            ledger.mark_not_understood(child.line, f"unrecognised command in the {statement.words[0]} view")
             ledger.set_topic(child.line, topic_of_keyword(statement.words[0]))
 
 

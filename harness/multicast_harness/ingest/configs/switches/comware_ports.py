@@ -9,10 +9,17 @@ import re
 from collections.abc import Sequence
 from ipaddress import IPv4Interface, ip_address
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
-from multicast_harness.ingest.configs.base.model import Device, Groups, Port, Routed, Settings, StaticGroup
-from multicast_harness.ingest.configs.base.ports import span
-from multicast_harness.ingest.configs.base.vlan_ranges import LAST_VLAN, ranges, vlans
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness.ingest.configs.base.model import (
+    Device,
+    Groups,
+    Port,
+    RoutedInterface,
+    Settings,
+    StaticGroup,
+)
+from multicast_harness.ingest.configs.base.ports import expand_port_range
+from multicast_harness.ingest.configs.base.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from multicast_harness.ingest.configs.syntax._clauses import about
 from multicast_harness.ingest.configs.syntax.blocks import Statement
 
@@ -32,12 +39,12 @@ _MAX_LIST_LENGTH = 2000
 """The maximum length of a port list in characters."""
 
 
-def named(words: Sequence[str]) -> str:
+def parse_interface_name(words: Sequence[str]) -> str:
     """Return an interface name, which may be typed with a space as in ``gigabitethernet 1/0/1``."""
     return "".join(words[:2]) if len(words) > 1 and words[1][:1].isdigit() else "".join(words[:1])
 
 
-def listed(words: Sequence[str]) -> list[str] | None:
+def parse_interface_list(words: Sequence[str]) -> list[str] | None:
     """Expand a port list such as ``GigabitEthernet1/0/1 to GigabitEthernet1/0/4``.
 
     Return None if the list is invalid.
@@ -46,14 +53,14 @@ def listed(words: Sequence[str]) -> list[str] | None:
     at = 0
     while at < len(words):
         if words[at] == "to" and names and at + 1 < len(words):
-            last = named(words[at + 1 : at + 3])
-            row = span(names.pop(), last)
+            last = parse_interface_name(words[at + 1 : at + 3])
+            row = expand_port_range(names.pop(), last)
             if row is None:
                 return None
             names.extend(row)
             at += 1 + _taken(words[at + 1 : at + 3])
         else:
-            names.append(named(words[at : at + 2]))
+            names.append(parse_interface_name(words[at : at + 2]))
             at += _taken(words[at : at + 2])
     return names if all(name[-1:].isdigit() for name in names) else None
 
@@ -62,15 +69,19 @@ def _taken(words: Sequence[str]) -> int:
     return 2 if len(words) > 1 and words[1][:1].isdigit() else 1
 
 
-def read_interface(device: Device, one: Statement, ledger: Ledger) -> None:
+def read_interface(device: Device, one: Statement, ledger: LineCoverage) -> None:
     """Parse the view of an interface or an interface range."""
     if one.is_no:
         return
-    names = listed(one.words[2:]) if one.words[1:2] == ("range",) else [named(one.words[1:])]
+    names = (
+        parse_interface_list(one.words[2:])
+        if one.words[1:2] == ("range",)
+        else [parse_interface_name(one.words[1:])]
+    )
     if not names or not names[0]:
-        ledger.doubt(one.line, "expected an interface name")
+        ledger.mark_not_understood(one.line, "expected an interface name")
         return
-    ledger.use(one.line)
+    ledger.mark_used(one.line)
     for name in names:
         if _is_routed(name, one.children):
             _routed(device, name, one.children, ledger)
@@ -80,7 +91,7 @@ def read_interface(device: Device, one: Statement, ledger: Ledger) -> None:
             port = device.lag(name) if _LAG.match(name) else device.port(name)
             for child in one.children:
                 if _in_port(device, port, child):
-                    ledger.use(child.line)
+                    ledger.mark_used(child.line)
             if name in device.lags and not port.bundling:
                 port.bundling = "static"
 
@@ -222,14 +233,14 @@ def _single_vlan(device: Device, words: Sequence[str]) -> int | None:
 
 def _allow(device: Device, port: Port, which: Sequence[str], *, is_no: bool) -> bool:
     """Add VLANs to the allowed list of a port, or remove them if the line is negated."""
-    numbers = range(1, LAST_VLAN + 1) if list(which) == [_ALL] else vlans(" ".join(which))
+    numbers = range(1, MAX_VLAN_ID + 1) if list(which) == [_ALL] else vlans(" ".join(which))
     if numbers is None:
         return False
-    every = range(1, LAST_VLAN + 1)
+    every = range(1, MAX_VLAN_ID + 1)
     before = set(every if port.allowed == _ALL else vlans(port.allowed) or ())
     after = before.difference(numbers) if is_no else before.union(numbers)
-    port.allowed = _ALL if len(after) == LAST_VLAN else ranges(after) or "none"
-    if len(numbers) < LAST_VLAN and not is_no:
+    port.allowed = _ALL if len(after) == MAX_VLAN_ID else format_ranges(after) or "none"
+    if len(numbers) < MAX_VLAN_ID and not is_no:
         device.named.update(numbers)
     return True
 
@@ -237,21 +248,23 @@ def _allow(device: Device, port: Port, which: Sequence[str], *, is_no: bool) -> 
 # --- layer 3 interfaces -------------------------------------------------------------------------------------
 
 
-def _routed(device: Device, name: str, children: Sequence[Statement], ledger: Ledger) -> None:
+def _routed(device: Device, name: str, children: Sequence[Statement], ledger: LineCoverage) -> None:
     vlan = _VLAN.match(name)
-    found = device.routed.setdefault(name, Routed(name=name, vlan=int(vlan["vlan"]) if vlan else None))
+    found = device.routed.setdefault(
+        name, RoutedInterface(name=name, vlan=int(vlan["vlan"]) if vlan else None)
+    )
     if found.vlan is not None:
         device.named.add(found.vlan)
     for child in children:
         if _take_routed(device, found, child) or (
             _LAG.match(name) and _in_port(device, device.lag(name), child)
         ):
-            ledger.use(child.line)
+            ledger.mark_used(child.line)
     if found.pim and not found.runs_igmp:
         found.settings["igmp"] = False
 
 
-def _take_routed(device: Device, found: Routed, child: Statement) -> bool:
+def _take_routed(device: Device, found: RoutedInterface, child: Statement) -> bool:
     is_no = child.is_no
     match child.words:
         case ("description", *_):
@@ -275,7 +288,7 @@ def _take_routed(device: Device, found: Routed, child: Statement) -> bool:
     return True
 
 
-def _take_ip(found: Routed, words: Sequence[str], *, is_no: bool) -> bool:
+def _take_ip(found: RoutedInterface, words: Sequence[str], *, is_no: bool) -> bool:
     match words:
         case ("ip", "address", *address) if not is_no:
             found.address = found.address if address[-1:] == ["sub"] else _address(address)

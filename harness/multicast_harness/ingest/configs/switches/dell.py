@@ -12,13 +12,13 @@ import re
 from collections.abc import Sequence
 
 from multicast_harness.ingest.configs.base import ports
-from multicast_harness.ingest.configs.base.line_coverage import Ledger, vlan_subject
-from multicast_harness.ingest.configs.base.model import Device, Groups, Port, Routed, State, state
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
+from multicast_harness.ingest.configs.base.model import Device, Groups, Port, RoutedInterface, State, state
 from multicast_harness.ingest.configs.base.platform import FRAME_HEADER, Platform
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.switches import interfaces
 from multicast_harness.ingest.configs.syntax._clauses import about
-from multicast_harness.ingest.configs.syntax.blocks import Statement, every
+from multicast_harness.ingest.configs.syntax.blocks import Statement, walk_statements
 from multicast_harness.ingest.configs.syntax.sections import Grammar, read_each, read_heading, sections
 
 _GRAMMAR = Grammar(
@@ -50,15 +50,15 @@ _SNOOPING: dict[tuple[str, ...], str] = {
 }
 
 
-def _read_os9(ledger: Ledger, device: Device) -> None:
+def _read_os9(ledger: LineCoverage, device: Device) -> None:
     device.snooping.state = State.DEFAULT_DISABLED
     _read(ledger, device)
     if device.snooping.state is State.ENABLED and 1 in device.named:
         device.snooping.of(1).state = State.DISABLED
-    ports.carry_vlans(device)
+    ports.derive_port_vlans(device)
 
 
-def _read_os10(ledger: Ledger, device: Device) -> None:
+def _read_os10(ledger: LineCoverage, device: Device) -> None:
     _read(ledger, device)
     for port in (*device.ports.values(), *device.lags.values()):
         if port.mode == "trunk":  # the access VLAN of a trunk is its native VLAN
@@ -70,14 +70,14 @@ def _read_os10(ledger: Ledger, device: Device) -> None:
         )
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     device.querier.state = State.DEFAULT_DISABLED
     read_heading(ledger, device, _HEADING)
     read_each(sections(ledger, _GRAMMAR), _READERS, device, ledger)
-    interfaces.give_addresses(device, is_needed=True)
+    interfaces.assign_querier_addresses(device, is_needed=True)
 
 
-def _snooping(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _snooping(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     snooping = device.snooping if statement.begins("ip") else device.mld.snooping
     match statement.words[3:]:
         case ("enable",) | ():
@@ -86,19 +86,19 @@ def _snooping(device: Device, statement: Statement, ledger: Ledger) -> None:
             snooping.settings["flood_unregistered"] = not statement.is_no
         case _:
             return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
 
 
-def _flood_restrict(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _flood_restrict(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse OS10's ``flood-restrict``. Unless it is negated, unknown groups go only to router ports."""
     device.snooping.settings["flood_unregistered"] = statement.is_no
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
 
 
-def _mtu(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _mtu(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse an OS10 line such as ``default mtu 9216``, which applies to all ports."""
-    device.mtu = None if statement.is_no else interfaces.whole(statement.words[2:])
-    ledger.use(statement.line)
+    device.mtu = None if statement.is_no else interfaces.parse_integer(statement.words[2:])
+    ledger.mark_used(statement.line)
 
 
 # --- interfaces ---------------------------------------------------------------------------------------------
@@ -110,17 +110,19 @@ def _listed(device: Device, kind: str, which: str) -> list[str] | None:
         full, gap = kind.lower(), ""
     else:
         full, gap = _KINDS.get(kind[:2].lower(), kind), " "
-    found = ports.listed(which)
+    found = ports.parse_port_list(which)
     return found and [f"{full}{gap}{port}" for port in found]
 
 
-def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     found = _INTERFACE.match(" ".join(statement.words))
     if found is None or statement.is_no:
         if not statement.begins("interface", "breakout"):
-            ledger.doubt(statement.line, "unrecognised interface name, or an interface is being removed")
+            ledger.mark_not_understood(
+                statement.line, "unrecognised interface name, or an interface is being removed"
+            )
         return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     kind = found["kind"].lower()
     if kind == "vlan":
         for number in vlans("".join(found["which"].split())) or ():
@@ -133,40 +135,40 @@ def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
     about(ledger, statement, *names)
     for name in names:
         if is_routed:
-            routed = device.routed.setdefault(name, Routed(name=name))
-            used = [child for child in statement.children if interfaces.take_routed(routed, child)]
+            routed = device.routed.setdefault(name, RoutedInterface(name=name))
+            used = [child for child in statement.children if interfaces.parse_routed_command(routed, child)]
         else:
             port = device.lag(name) if kind.startswith("po") else device.port(name)
-            used = [child for child in every(statement.children) if _of_port(device, port, child)]
+            used = [child for child in walk_statements(statement.children) if _of_port(device, port, child)]
         for child in used:
-            ledger.use(child.line)
+            ledger.mark_used(child.line)
 
 
-def _vlan(device: Device, number: int, statement: Statement, ledger: Ledger) -> None:
+def _vlan(device: Device, number: int, statement: Statement, ledger: LineCoverage) -> None:
     vlan = device.vlan(number)
     name = f"vlan {number}"
-    routed = Routed(name=name, vlan=number)
+    routed = RoutedInterface(name=name, vlan=number)
     about(ledger, statement, vlan_subject(number))
     for child in statement.children:
         match child.words:
             case ("tagged" | "untagged" as how, *which):
                 listed = _members(device, which)
                 if listed is None:
-                    ledger.doubt(child.line, "expected a valid port list")
+                    ledger.mark_not_understood(child.line, "expected a valid port list")
                     continue
                 change = ports.remove if child.is_no else ports.add
                 change(vlan.tagged if how == "tagged" else vlan.untagged, listed)
             case ("name", *_):
-                vlan.name = interfaces.title(child)
+                vlan.name = interfaces.parse_name(child)
             case ("ip", "igmp", *rest) if _of_vlan(device, device, number, rest, is_no=child.is_no):
                 pass
             case ("ipv6", "mld", *rest) if _of_vlan(device, device.mld, number, rest, is_no=child.is_no):
                 pass
-            case _ if interfaces.take_routed(routed, child):
+            case _ if interfaces.parse_routed_command(routed, child):
                 pass
             case _:
                 continue
-        ledger.use(child.line)
+        ledger.mark_used(child.line)
     vlan.mtu = routed.mtu
     for key, of_querier in (("igmp_interval", "interval"), ("igmp_version", "version")):
         if key in routed.settings:
@@ -196,9 +198,9 @@ def _of_vlan(device: Device, groups: Groups, vlan: int, rest: Sequence[str], *, 
                 snooping.settings, "router_ports", _members(device, which) or [" ".join(which)]
             )
         case ("static-group", group, *_) if interfaces.is_group(group):
-            interfaces.enter_group(groups, group, vlan, is_no=is_no)
+            interfaces.set_static_group(groups, group, vlan, is_no=is_no)
         case ("snooping", *more):
-            return interfaces.take_number(querier.settings, _SNOOPING, tuple(more), is_no=is_no)
+            return interfaces.parse_numeric_setting(querier.settings, _SNOOPING, tuple(more), is_no=is_no)
         case _:
             return False
     return True
@@ -212,18 +214,18 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
         case ("channel-member", *which) if not child.is_no and (listed := _members(device, which)):
             for name in listed:
-                interfaces.bundle(device, device.port(name), port.name, "static")
+                interfaces.add_to_lag(device, device.port(name), port.name, "static")
         case ("channel-group", number, *mode) if not child.is_no:
             how = "lacp" if mode[-1:] in (["active"], ["passive"]) else "static"
-            interfaces.bundle(device, port, f"port-channel{number}", how)
+            interfaces.add_to_lag(device, port, f"port-channel{number}", how)
         case ("port-channel", number, "mode", *_) if not child.is_no:
-            interfaces.bundle(device, port, f"Port-channel {number}", "lacp")
+            interfaces.add_to_lag(device, port, f"Port-channel {number}", "lacp")
         case ("vlt-peer-lag" | "vlt-port-channel", *_) if not child.is_no:
             port.settings["multi_chassis"] = True
         case ("port-channel-protocol", *_) | ("portmode", "hybrid") | ("ip", "address"):
             pass
         case _:
-            return interfaces.take_port(device, port, child)
+            return interfaces.parse_port_command(device, port, child)
     return True
 
 

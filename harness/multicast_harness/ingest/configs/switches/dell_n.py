@@ -10,12 +10,12 @@ from __future__ import annotations
 import re
 
 from multicast_harness.ingest.configs.base import ports
-from multicast_harness.ingest.configs.base.line_coverage import Ledger, vlan_subject
-from multicast_harness.ingest.configs.base.model import Device, Groups, Port, Routed, State
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
+from multicast_harness.ingest.configs.base.model import Device, Groups, Port, RoutedInterface, State
 from multicast_harness.ingest.configs.base.platform import FRAME_HEADER, Platform
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.switches import interfaces
-from multicast_harness.ingest.configs.switches.fastpath_snooping import take_snooping
+from multicast_harness.ingest.configs.switches.fastpath_snooping import parse_snooping
 from multicast_harness.ingest.configs.syntax._clauses import about
 from multicast_harness.ingest.configs.syntax.blocks import Statement
 from multicast_harness.ingest.configs.syntax.sections import Grammar, read_each, read_heading, sections
@@ -32,7 +32,7 @@ _INTERFACE = re.compile(r"(?:range )?(?:ethernet )?(?P<kind>[A-Za-z-]*) ?(?P<whi
 _SNOOPS_BY_DEFAULT_SINCE = 6
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     read_heading(ledger, device, _HEADING)
     release = re.match(r"\d{1,3}", device.release)
     is_new = release is not None and int(release[0]) >= _SNOOPS_BY_DEFAULT_SINCE
@@ -49,66 +49,66 @@ def _read(ledger: Ledger, device: Device) -> None:
             )
 
 
-def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a line such as ``vlan 10,30``, at the top level or in ``vlan database``.
 
     A single VLAN may be followed by its name.
     """
     if statement.begins("vlan", "database"):
-        ledger.use(statement.line)
+        ledger.mark_used(statement.line)
         return
     numbers = vlans("".join(statement.words[1:]))
     if numbers is None or statement.is_no:
-        ledger.doubt(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
+        ledger.mark_not_understood(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     ledger.about(statement.line, *map(vlan_subject, numbers))
     for vlan in map(device.vlan, numbers):
         for child in statement.children:
             if child.begins("name"):
-                vlan.name = interfaces.title(child)
-                ledger.use(child.line)
+                vlan.name = interfaces.parse_name(child)
+                ledger.mark_used(child.line)
 
 
-def _snooping(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _snooping(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     groups: Groups = device if statement.begins("ip") else device.mld
-    if take_snooping(groups, statement.words[3:], is_no=statement.is_no):
-        ledger.use(statement.line)
+    if parse_snooping(groups, statement.words[3:], is_no=statement.is_no):
+        ledger.mark_used(statement.line)
 
 
 # --- interfaces ---------------------------------------------------------------------------------------------
 
 
-def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     text = " ".join(statement.words[1:])
     found = _INTERFACE.fullmatch(text)
     kind = found["kind"].lower() if found else ""
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     if found is None or kind in {"vlan", "loopback", "tunnel"}:
         _routed(device, statement, ledger)
         return
     gap = " " if len(kind) > 2 else ""
-    for name in ports.listed(found["which"]) or (found["which"],):
+    for name in ports.parse_port_list(found["which"]) or (found["which"],):
         full = f"{found['kind']}{gap}{name}"
         port = device.lag(f"port-channel {name}") if kind.startswith("po") else device.port(full)
         about(ledger, statement, port.name)
         for child in statement.children:
             if _of_port(device, port, child):
-                ledger.use(child.line)
+                ledger.mark_used(child.line)
 
 
-def _routed(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a layer 3 interface. Older switches also set the VLAN name here."""
     name = " ".join(statement.words[1:3])
     numbers = vlans("".join(statement.words[2:3])) if name.startswith("vlan") else None
-    found = Routed(name=name, vlan=numbers[0] if numbers else None)
+    found = RoutedInterface(name=name, vlan=numbers[0] if numbers else None)
     about(ledger, statement, found.subject)
     for child in statement.children:
         if child.begins("name") and numbers:
-            device.vlan(numbers[0]).name = interfaces.title(child)
-            ledger.use(child.line)
-        elif interfaces.take_routed(found, child):
-            ledger.use(child.line)
+            device.vlan(numbers[0]).name = interfaces.parse_name(child)
+            ledger.mark_used(child.line)
+        elif interfaces.parse_routed_command(found, child):
+            ledger.mark_used(child.line)
     device.named.update(numbers or ())
     if found.address != "none" or found.settings or found.pim or found.has_ipv6:
         device.routed[name] = found
@@ -118,18 +118,18 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
         case ("channel-group", number, *mode) if not child.is_no:
             how = "lacp" if mode[-1:] in (["active"], ["auto"]) else "static"
-            interfaces.bundle(device, port, f"port-channel {number}", how)
+            interfaces.add_to_lag(device, port, f"port-channel {number}", how)
         case _:
-            return interfaces.take_port(device, port, child)
+            return interfaces.parse_port_command(device, port, child)
     return True
 
 
-def _jumbo(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _jumbo(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a line such as ``system jumbo mtu 9216``, which applies to all ports without an MTU."""
-    device.mtu = size = interfaces.whole(statement.words[3:])
+    device.mtu = size = interfaces.parse_integer(statement.words[3:])
     for port in (*device.ports.values(), *device.lags.values()):
         port.mtu = port.mtu or size
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
 
 
 _READERS = (

@@ -13,13 +13,13 @@ import re
 
 from multicast_harness.ingest.configs.base import ports
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Ledger, vlan_subject
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
 from multicast_harness.ingest.configs.base.model import (
     Device,
     Feature,
     Groups,
     Port,
-    Routed,
+    RoutedInterface,
     State,
     Vlan,
     state,
@@ -71,17 +71,17 @@ _SWITCHES = {
 }
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     device.snooping.state = device.querier.state = State.DEFAULT_DISABLED
     read_heading(ledger, device, _MODEL)
     read_each(sections(ledger, _GRAMMAR), _READERS, device, ledger)
-    ports.carry_vlans(device)
-    interfaces.give_addresses(device)
+    ports.derive_port_vlans(device)
+    interfaces.assign_querier_addresses(device)
 
 
-def _release(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _release(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     device.release = statement.rest
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
 
 
 def _listed(words: tuple[str, ...]) -> list[str] | None:
@@ -89,7 +89,7 @@ def _listed(words: tuple[str, ...]) -> list[str] | None:
     text, found, at = " ".join(words), list[str](), 0
     while at < len(text):
         part = _PORT.match(text, at)
-        span = ports.span(part[1], part[2] or part[1]) if part else None
+        span = ports.expand_port_range(part[1], part[2] or part[1]) if part else None
         if part is None or span is None:
             return None
         kind = "lag" if part[0].startswith("lag") else "ethernet"
@@ -101,15 +101,15 @@ def _listed(words: tuple[str, ...]) -> list[str] | None:
 # --- VLANs and their snooping -------------------------------------------------------------------------------
 
 
-def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     found = _VLAN.fullmatch(" ".join(statement.words))
     numbers = vlans(found["numbers"]) if found else None
     if found is not None and found["numbers"].strip() == _DEFAULT_VLAN:
         numbers = (int(_DEFAULT_VLAN),)
     if found is None or numbers is None or statement.is_no:
-        ledger.doubt(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
+        ledger.mark_not_understood(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     about(ledger, statement, *map(vlan_subject, numbers))
     for number in numbers:
         vlan = device.vlan(number)
@@ -118,40 +118,42 @@ def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
             _of_vlan(device, vlan, child, ledger)
 
 
-def _of_vlan(device: Device, vlan: Vlan, child: Statement, ledger: Ledger) -> None:
+def _of_vlan(device: Device, vlan: Vlan, child: Statement, ledger: LineCoverage) -> None:
     match child.words:
         case ("tagged" | "untagged" as how, *which):
             listed = _listed(tuple(which))
             if listed is None:
-                ledger.doubt(child.line, "expected a valid port list")
+                ledger.mark_not_understood(child.line, "expected a valid port list")
                 return
             change = ports.remove if child.is_no else ports.add
             change(vlan.tagged if how == "tagged" else vlan.untagged, listed)
         case ("router-interface", "ve", number):
-            device.routed.setdefault(f"ve {number}", Routed(name=f"ve {number}")).vlan = vlan.number
+            device.routed.setdefault(f"ve {number}", RoutedInterface(name=f"ve {number}")).vlan = vlan.number
         case ("multicast" | "multicast6" | "mld-snooping" as word, *rest):
             groups = device if word == "multicast" else device.mld
             if not _set_snooping(groups, tuple(rest), is_no=child.is_no, vlan=vlan.number):
                 return
         case ("uplink-switch", *_):
-            ledger.doubt(child.line, "frames for unknown destinations are flooded only to the uplink ports")
+            ledger.mark_not_understood(
+                child.line, "frames for unknown destinations are flooded only to the uplink ports"
+            )
             return
         case _:
             return
-    ledger.use(child.line)
+    ledger.mark_used(child.line)
 
 
-def _multicast(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _multicast(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     rest = statement.words[2:]
     groups: Groups = device if statement.begins("ip") else device.mld
     if not rest and not statement.is_no:
         groups.snooping.state, groups.querier.state = State.ENABLED, State.UNKNOWN
-        ledger.doubt(
+        ledger.mark_not_understood(
             statement.line,
             "neither active nor passive mode is set, so the querier state depends on the software release",
         )
     elif _set_snooping(groups, rest, is_no=statement.is_no):
-        ledger.use(statement.line)
+        ledger.mark_used(statement.line)
 
 
 def _set_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool, vlan: int | None = None) -> bool:
@@ -169,13 +171,13 @@ def _set_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool, vlan: i
             listed = _listed(tuple(which))
             if listed is None:
                 return False
-            interfaces.enter_group(groups, group, vlan, listed, is_no=is_no)
+            interfaces.set_static_group(groups, group, vlan, listed, is_no=is_no)
         case (name,) if name in _SWITCHES:
             snooping.settings[_SWITCHES[name]] = not is_no
         case _:
-            return interfaces.take_number(
+            return interfaces.parse_numeric_setting(
                 querier.settings, _NUMBERS, rest, is_no=is_no
-            ) or interfaces.take_number(snooping.settings, _SNOOPING, rest, is_no=is_no)
+            ) or interfaces.parse_numeric_setting(snooping.settings, _SNOOPING, rest, is_no=is_no)
     return True
 
 
@@ -190,36 +192,36 @@ def _switch(snooping: Feature, querier: Feature, how: str, *, is_no: bool, is_vl
 # --- LAGs and interfaces ------------------------------------------------------------------------------------
 
 
-def _lag(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _lag(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     found = _LAG.match(" ".join(statement.words))
     if found is None or statement.is_no:
         return
     lag = device.lag(f"lag {found['id'] or found['name']}")
     lag.settings["name"] = found["name"]
     lag.bundling = "lacp" if found["how"] == "dynamic" else "static"
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     about(ledger, statement, lag.name)
     for child in statement.children:
         match child.words:
             case ("ports", *which) if not child.is_no and (listed := _listed(tuple(which))) is not None:
                 for name in listed:
-                    interfaces.bundle(device, device.port(name), lag.name, "")
+                    interfaces.add_to_lag(device, device.port(name), lag.name, "")
             case ("port-name", *name, "ethernet", port):
                 device.port(f"ethernet {port}").description = " ".join(name).strip('"')
             case _:
                 continue
-        ledger.use(child.line)
+        ledger.mark_used(child.line)
 
 
-def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     kind, name = statement.words[1], " ".join(statement.words[1:3])
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     if kind not in {"ethernet", "lag"} or any(child.begins("ip", "address") for child in statement.children):
-        routed = device.routed.setdefault(name, Routed(name=name))
+        routed = device.routed.setdefault(name, RoutedInterface(name=name))
         about(ledger, statement, routed.subject)
         for child in statement.children:
-            if interfaces.take_routed(routed, child):
-                ledger.use(child.line)
+            if interfaces.parse_routed_command(routed, child):
+                ledger.mark_used(child.line)
         return
     listed = _listed(statement.words[1:])
     about(ledger, statement, *(listed or (name,)))
@@ -230,7 +232,7 @@ def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
             device.port(port)
 
 
-def _of_port(device: Device, port: Port, child: Statement, ledger: Ledger) -> None:
+def _of_port(device: Device, port: Port, child: Statement, ledger: LineCoverage) -> None:
     match child.words:
         case ("dual-mode", vlan) if not child.is_no and (numbers := vlans(vlan)):
             port.native = numbers[0]
@@ -246,23 +248,27 @@ def _of_port(device: Device, port: Port, child: Statement, ledger: Ledger) -> No
             ledger.assess(child.line, Impact.ROUTING, "the MTU for routed packets is not modelled")
             return
         case ("link-aggregate", *_):
-            ledger.doubt(child.line, "key-based LACP configuration (link-aggregate) is not parsed")
+            ledger.mark_not_understood(
+                child.line, "key-based LACP configuration (link-aggregate) is not parsed"
+            )
             return
-        case _ if not interfaces.take_port(device, port, child):
+        case _ if not interfaces.parse_port_command(device, port, child):
             return
-    ledger.use(child.line)
+    ledger.mark_used(child.line)
 
 
-def _address(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _address(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse the single management address of a switch that does not route."""
-    device.routed["management"] = Routed(name="management", address=interfaces.address(statement.words[2:]))
-    ledger.use(statement.line)
+    device.routed["management"] = RoutedInterface(
+        name="management", address=interfaces.address(statement.words[2:])
+    )
+    ledger.mark_used(statement.line)
 
 
-def _frame_size(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _frame_size(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse the frame size of all ports: ``jumbo`` (FastIron) or ``default-max-frame-size`` (NetIron)."""
-    device.mtu = None if statement.is_no else interfaces.whole(statement.words[1:]) or _JUMBO
-    ledger.use(statement.line)
+    device.mtu = None if statement.is_no else interfaces.parse_integer(statement.words[1:]) or _JUMBO
+    ledger.mark_used(statement.line)
 
 
 _READERS = (

@@ -19,12 +19,20 @@ from dataclasses import dataclass, field
 
 from multicast_harness.ingest.configs.base import ports
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
-from multicast_harness.ingest.configs.base.model import Device, Feature, Groups, Port, Routed, State, state
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness.ingest.configs.base.model import (
+    Device,
+    Feature,
+    Groups,
+    Port,
+    RoutedInterface,
+    State,
+    state,
+)
 from multicast_harness.ingest.configs.base.platform import FRAME_HEADER, Platform
-from multicast_harness.ingest.configs.base.vlan_ranges import ranges, vlans
+from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges, vlans
 from multicast_harness.ingest.configs.switches import interfaces
-from multicast_harness.ingest.configs.switches.fastpath_snooping import take_snooping
+from multicast_harness.ingest.configs.switches.fastpath_snooping import parse_snooping
 from multicast_harness.ingest.configs.syntax._clauses import about
 from multicast_harness.ingest.configs.syntax.blocks import Statement
 from multicast_harness.ingest.configs.syntax.sections import Grammar, read_each, read_heading, sections
@@ -59,14 +67,14 @@ class _Membership:
             port.mode, port.vlan = "access", *untagged
         else:
             port.mode = "trunk" if carried & self.tagged else "general"
-            port.native, port.allowed = self.own, ranges(carried) or "none"
+            port.native, port.allowed = self.own, format_ranges(carried) or "none"
             if (self.own or 1) in carried & self.tagged and not self.takes_tagged_only:
                 port.settings["native_tagged"] = True
             if port.mode == "trunk" and (others := untagged - {1, self.own or 1}):
-                port.settings["untagged_vlans"] = ranges(others)
+                port.settings["untagged_vlans"] = format_ranges(others)
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     read_heading(ledger, device, _HEADING)
     device.snooping.state = device.querier.state = _default_state(device)
     found = sections(ledger, _GRAMMAR)
@@ -113,17 +121,17 @@ def _apply_global_state(device: Device, feature: Feature, in_first: State) -> No
             vlan_feature.state = State.DEFAULT_DISABLED if vlan != 1 else in_first
 
 
-def _hostname(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _hostname(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse ``hostname "rack8"`` or ``snmp-server sysname "rack8"``."""
-    device.host = interfaces.title(statement).removeprefix("sysname").strip(' "') or device.host
-    ledger.use(statement.line)
+    device.host = interfaces.parse_name(statement).removeprefix("sysname").strip(' "') or device.host
+    ledger.mark_used(statement.line)
 
 
 # --- snooping -----------------------------------------------------------------------------------------------
 
 
-def _database(device: Device, statement: Statement, ledger: Ledger) -> None:
-    ledger.use(statement.line)
+def _database(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    ledger.mark_used(statement.line)
     for child in statement.children:
         match child.words:
             case ("vlan", "name", which, *_) if (numbers := vlans(which)) is not None:
@@ -136,8 +144,8 @@ def _database(device: Device, statement: Statement, ledger: Ledger) -> None:
                 device.named.update(numbers)
             case ("set", "igmp" | "mld" as protocol, *rest):
                 groups = device if protocol == "igmp" else device.mld
-                if not take_snooping(groups, tuple(rest), is_no=child.is_no):
-                    ledger.doubt(child.line, "unrecognised command in the vlan database block")
+                if not parse_snooping(groups, tuple(rest), is_no=child.is_no):
+                    ledger.mark_not_understood(child.line, "unrecognised command in the vlan database block")
                     continue
             case ("set", "igmp-plus", which) if (numbers := vlans(which)) is not None:
                 for number in numbers:
@@ -145,13 +153,13 @@ def _database(device: Device, statement: Statement, ledger: Ledger) -> None:
                     _set_plus(snooping, querier, is_on=not child.is_no)
             case _:
                 continue
-        ledger.use(child.line)
+        ledger.mark_used(child.line)
 
 
-def _plus(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _plus(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     if len(statement.words) == 2:
         _set_plus(device.snooping, device.querier, is_on=not statement.is_no)
-        ledger.use(statement.line)
+        ledger.mark_used(statement.line)
 
 
 def _set_plus(snooping: Feature, querier: Feature, *, is_on: bool) -> None:
@@ -160,18 +168,18 @@ def _set_plus(snooping: Feature, querier: Feature, *, is_on: bool) -> None:
     snooping.settings.update(fast_leave=is_on, report_flooding=is_on, exclude_router_ports=is_on)
 
 
-def _snooping(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _snooping(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     groups: Groups = device if statement.begins("set", "igmp") else device.mld
-    if take_snooping(groups, statement.words[2:], is_no=statement.is_no):
-        ledger.use(statement.line)
+    if parse_snooping(groups, statement.words[2:], is_no=statement.is_no):
+        ledger.mark_used(statement.line)
 
 
 # --- interfaces ---------------------------------------------------------------------------------------------
 
 
-def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     kind = statement.words[1]
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     if kind in {"vlan", "loopback", "tunnel"}:
         _routed(device, statement, ledger)
         return
@@ -179,19 +187,19 @@ def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
         about(ledger, statement, port.name)
         for child in statement.children:
             if _of_port(device, port, child):
-                ledger.use(child.line)
+                ledger.mark_used(child.line)
 
 
 def _ports(device: Device, statement: Statement) -> Iterator[Port]:
     """Yield the ports or LAGs named in an ``interface`` line, such as ``0/1-0/4`` or ``lag 1``."""
     kind = statement.words[1]
     which = "".join(statement.words[2:] if kind in {"lag", "range", "port-channel"} else statement.words[1:])
-    for name in ports.listed(which) or (which,):
+    for name in ports.parse_port_list(which) or (which,):
         is_lag = kind in {"lag", "port-channel"} or f"lag {name}" in device.lags
         yield device.lag(f"lag {name}") if is_lag else device.port(name)
 
 
-def _carry(device: Device, found: Iterable[Statement], ledger: Ledger) -> None:
+def _carry(device: Device, found: Iterable[Statement], ledger: LineCoverage) -> None:
     """Set the VLANs of all ports. A port may have several blocks, so all blocks are parsed first."""
     known: dict[str, tuple[Port, _Membership]] = {}
     for statement in found:
@@ -200,29 +208,29 @@ def _carry(device: Device, found: Iterable[Statement], ledger: Ledger) -> None:
             _, membership = known.setdefault(port.name, (port, _Membership()))
             for child in lines:
                 if _membership(device, membership, child.words[1:], is_no=child.is_no):
-                    ledger.use(child.line)
+                    ledger.mark_used(child.line)
     for port, membership in known.values():
         membership.tell(port)
 
 
-def _routed(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     name = " ".join(statement.words[1:3])
-    found = device.routed.setdefault(name, Routed(name=name))
+    found = device.routed.setdefault(name, RoutedInterface(name=name))
     numbers = vlans("".join(statement.words[2:3])) if name.startswith("vlan ") else None
     if numbers is not None:
         found.vlan = numbers[0]
         device.named.add(found.vlan)
     about(ledger, statement, found.subject)
     for child in statement.children:
-        if interfaces.take_routed(found, child):
-            ledger.use(child.line)
+        if interfaces.parse_routed_command(found, child):
+            ledger.mark_used(child.line)
     found.runs_igmp = found.settings.get("igmp") is True
 
 
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
         case ("addport", *lag) if lag:
-            interfaces.bundle(device, port, f"lag {lag[-1]}", "")
+            interfaces.add_to_lag(device, port, f"lag {lag[-1]}", "")
         case ("port-channel", "name", *_):
             port.settings["name"] = child.words[-1].strip('"')
         case ("port-channel", "static"):
@@ -235,7 +243,7 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
             for snooping in map(groups.snooping.of, numbers) if numbers else (groups.snooping,):
                 interfaces.add_ports(snooping.settings, "router_ports", [port.name])
         case _:
-            return interfaces.take_port(device, port, child)
+            return interfaces.parse_port_command(device, port, child)
     return True
 
 
@@ -261,16 +269,16 @@ def _membership(device: Device, membership: _Membership, rest: tuple[str, ...], 
     return True
 
 
-def _lag(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _lag(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse ``port-channel name 1/10 NAME``, which appears outside the interface block."""
     match statement.words:
         case ("port-channel" | "lag", "name", number, *_):
             name = statement.line.text.split(maxsplit=3)[3:]
             device.lag(f"lag {number}").settings["name"] = name[0].strip('"') if name else ""
-            ledger.use(statement.line)
+            ledger.mark_used(statement.line)
 
 
-def _router(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _router(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Record the global ``ip igmp``, which enables queries on interfaces that also have ``ip igmp``."""
     del device
     if len(statement.words) == 2:

@@ -9,7 +9,11 @@ from __future__ import annotations
 
 from multicast_harness.ingest.configs.base.model import Groups, state
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
-from multicast_harness.ingest.configs.switches.interfaces import is_address, take_number, whole
+from multicast_harness.ingest.configs.switches.interfaces import (
+    is_address,
+    parse_integer,
+    parse_numeric_setting,
+)
 
 _QUERIER: dict[tuple[str, ...], str] = {
     ("query-interval",): "interval",
@@ -37,7 +41,7 @@ _SWITCHES = {
 }
 
 
-def take_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool) -> bool:
+def parse_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool) -> bool:
     """Parse the arguments of ``set igmp`` or ``ip igmp snooping``. Return False if they are unknown."""
     words = _in_order(rest)
     match words:
@@ -49,7 +53,7 @@ def take_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool) -> bool
             groups.snooping.settings["flood_unregistered"] = not is_no
         case (name, vlan, value) if name in _TIMES and (numbers := vlans(vlan)) and value.isdecimal():
             for number in numbers:
-                groups.snooping.of(number).settings[_TIMES[name]] = whole((value,)) or 0
+                groups.snooping.of(number).settings[_TIMES[name]] = parse_integer((value,)) or 0
         case (name, vlan) if name in _VLAN_SETTINGS and (numbers := vlans(vlan)) is not None:
             for number in numbers:
                 groups.snooping.of(number).settings[_VLAN_SETTINGS[name]] = not is_no
@@ -95,5 +99,5 @@ def _take_querier(groups: Groups, rest: tuple[str, ...], *, is_no: bool) -> bool
                 elif not (is_no and address == ["address"]):
                     return False
         case _:
-            return take_number(groups.querier.settings, _QUERIER, rest, is_no=is_no)
+            return parse_numeric_setting(groups.querier.settings, _QUERIER, rest, is_no=is_no)
     return True

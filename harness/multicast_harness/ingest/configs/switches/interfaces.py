@@ -10,18 +10,18 @@ import re
 from collections.abc import Iterable, Sequence
 from ipaddress import IPv4Interface, ip_address
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger, vlan_subject
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
 from multicast_harness.ingest.configs.base.model import (
     Device,
     Groups,
     Port,
-    Routed,
+    RoutedInterface,
     Settings,
     State,
     StaticGroup,
 )
-from multicast_harness.ingest.configs.base.ports import written
-from multicast_harness.ingest.configs.base.vlan_ranges import LAST_VLAN, ranges, vlans
+from multicast_harness.ingest.configs.base.ports import format_port_list
+from multicast_harness.ingest.configs.base.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from multicast_harness.ingest.configs.syntax._clauses import about
 from multicast_harness.ingest.configs.syntax.blocks import Statement
 
@@ -62,12 +62,12 @@ def address(words: Iterable[str]) -> str:
         return "masked"
 
 
-def whole(rest: Sequence[str]) -> int | None:
+def parse_integer(rest: Sequence[str]) -> int | None:
     """Return the first token as an integer, or None if it is not a number."""
     return int(rest[0]) if rest and rest[0].isdecimal() and len(rest[0]) < 10 else None
 
 
-def title(one: Statement) -> str:
+def parse_name(one: Statement) -> str:
     """Return the name after the first keyword. If it is quoted, drop the quotes and any trailing comment."""
     text = one.line.text.strip().removeprefix("no ").strip()
     text = text[len(text.split(maxsplit=1)[0]) :].strip()
@@ -77,19 +77,19 @@ def title(one: Statement) -> str:
     return text
 
 
-def read_hostname(device: Device, one: Statement, ledger: Ledger) -> None:
+def read_hostname(device: Device, one: Statement, ledger: LineCoverage) -> None:
     """Parse the host name of the switch."""
-    device.host = title(one)
-    ledger.use(one.line)
+    device.host = parse_name(one)
+    ledger.mark_used(one.line)
 
 
-def take_number(
+def parse_numeric_setting(
     settings: Settings, names: dict[tuple[str, ...], str], rest: tuple[str, ...], *, is_no: bool
 ) -> bool:
     """Store the numeric setting whose keywords in ``names`` match. Return False if there is none."""
     for words, name in names.items():
         if rest[: len(words)] == words:
-            value = whole(rest[len(words) :])
+            value = parse_integer(rest[len(words) :])
             if is_no:
                 settings.pop(name, None)
             elif value is not None:
@@ -98,18 +98,18 @@ def take_number(
     return False
 
 
-def take_routed(found: Routed, child: Statement) -> bool:
+def parse_routed_command(found: RoutedInterface, child: Statement) -> bool:
     """Parse a common command of a layer 3 interface. Return False if the command is unknown."""
     rest, is_no = child.words[1:], child.is_no
     match child.words[0]:
         case "mtu":
-            found.mtu = whole(rest)
+            found.mtu = parse_integer(rest)
         case "shutdown" | "disable":
             found.is_down = not is_no
         case "enable":
             found.is_down = is_no
         case "description" | "name" | "port-name":
-            found.description = title(child)
+            found.description = parse_name(child)
         case "vrf":
             found.vrf = "" if is_no or not rest else rest[-1]
         case "ip" if rest:
@@ -129,7 +129,7 @@ def take_routed(found: Routed, child: Statement) -> bool:
     return True
 
 
-def _take_ipv6(found: Routed, rest: tuple[str, ...], *, is_no: bool) -> bool:
+def _take_ipv6(found: RoutedInterface, rest: tuple[str, ...], *, is_no: bool) -> bool:
     """Parse the settings that an interface needs to send MLD queries: an address, and MLD or PIM."""
     match rest:
         case ("address" | "enable", *_):
@@ -143,14 +143,14 @@ def _take_ipv6(found: Routed, rest: tuple[str, ...], *, is_no: bool) -> bool:
     return True
 
 
-def _take_ip(found: Routed, rest: tuple[str, ...], *, is_no: bool) -> bool:
+def _take_ip(found: RoutedInterface, rest: tuple[str, ...], *, is_no: bool) -> bool:
     match rest:
         case ("address", *words) if "secondary" not in words:
             found.address = "none" if is_no else address(words)
         case ("dhcp",):
             found.address = "none" if is_no else "dhcp"
         case ("mtu", size) if size.isdecimal():
-            found.ip_mtu = whole((size,))
+            found.ip_mtu = parse_integer((size,))
         case ("vrf", "forwarding", name):
             found.vrf = "" if is_no else name
         case ("pim-sparse" | "pim-dense" as mode, *_):
@@ -168,7 +168,7 @@ def _take_ip(found: Routed, rest: tuple[str, ...], *, is_no: bool) -> bool:
     return True
 
 
-def _take_igmp(found: Routed, words: Sequence[str], *, is_no: bool) -> bool:
+def _take_igmp(found: RoutedInterface, words: Sequence[str], *, is_no: bool) -> bool:
     match words:
         case () | ("enable" | "disable",):
             found.settings["igmp"] = not is_no and "disable" not in words
@@ -183,12 +183,12 @@ def _take_igmp(found: Routed, words: Sequence[str], *, is_no: bool) -> bool:
     return True
 
 
-def declared(device: Device, one: Statement, text: str, ledger: Ledger) -> tuple[int, ...]:
+def declare_vlans(device: Device, one: Statement, text: str, ledger: LineCoverage) -> tuple[int, ...]:
     """Create the VLANs listed in a line, or delete them if it is negated. Return the VLANs created."""
     numbers = vlans(text)
     if numbers is None:
         return ()
-    ledger.use(one.line)
+    ledger.mark_used(one.line)
     about(ledger, one, *map(vlan_subject, numbers))
     for number in numbers:
         if one.is_no:
@@ -198,19 +198,19 @@ def declared(device: Device, one: Statement, text: str, ledger: Ledger) -> tuple
     return () if one.is_no else tuple(numbers)
 
 
-def take_port(device: Device, port: Port, child: Statement) -> bool:
+def parse_port_command(device: Device, port: Port, child: Statement) -> bool:
     """Parse a common command of a switch port. Return False if the command is unknown."""
     match child.words:
         case ("description" | "port-name" | "name", *_):
-            port.description = "" if child.is_no else title(child)
+            port.description = "" if child.is_no else parse_name(child)
         case ("shutdown",):
             port.is_down = not child.is_no
         case ("disable" | "enable" as how,):
             port.is_down = (how == "disable") != child.is_no
         case ("mtu", *size):
-            port.mtu = None if child.is_no else whole(size)
+            port.mtu = None if child.is_no else parse_integer(size)
         case ("switchport", *_):
-            return take_switchport(device, port, child)
+            return parse_switchport(device, port, child)
         case ("storm-control", "multicast", *limit):
             if child.is_no:
                 port.settings.pop("multicast_limit", None)
@@ -223,7 +223,7 @@ def take_port(device: Device, port: Port, child: Statement) -> bool:
     return True
 
 
-def take_switchport(device: Device, port: Port, child: Statement) -> bool:
+def parse_switchport(device: Device, port: Port, child: Statement) -> bool:
     """Parse the arguments of ``switchport``. Return False if they are unknown."""
     rest, is_no = child.words[1:], child.is_no
     match rest:
@@ -238,7 +238,7 @@ def take_switchport(device: Device, port: Port, child: Statement) -> bool:
         case ("trunk", "native", "vlan", vlan) | ("general", "pvid", vlan) if vlan.isdecimal():
             port.native = None if is_no else _named(device, vlan)
         case ("trunk" | "general", "allowed", "vlan", *which) if which and not is_no:
-            return allow(device, port, which)
+            return parse_allowed_vlans(device, port, which)
         case ("trunk", "allowed", "vlan") if is_no:
             port.allowed = ""
         case ("general", "acceptable-frame-type", "tagged-only"):
@@ -259,7 +259,7 @@ def _named(device: Device, vlan: str) -> int | None:
     return found[0] if found else None
 
 
-def allow(device: Device, port: Port, which: Sequence[str]) -> bool:
+def parse_allowed_vlans(device: Device, port: Port, which: Sequence[str]) -> bool:
     """Parse a trunk's allowed VLANs: ``2,3``, ``add 4 tagged``, ``remove 5``, ``all`` or ``none``."""
     how = which[0] if which[0] in {"add", "remove", "except"} else ""
     text = "".join(word for word in which if word not in {how, "tagged", "untagged"})
@@ -273,16 +273,16 @@ def allow(device: Device, port: Port, which: Sequence[str]) -> bool:
         return True
     before = set(vlans(port.allowed) or ())
     if how == "except" or (how == "remove" and port.allowed in {"", "all"}):
-        before, how = set(range(1, LAST_VLAN + 1)), "remove"
+        before, how = set(range(1, MAX_VLAN_ID + 1)), "remove"
     if how == "remove":
-        port.allowed = ranges(before - set(numbers)) or "none"
+        port.allowed = format_ranges(before - set(numbers)) or "none"
         return True
     device.named.update(numbers)
-    port.allowed = ranges((*(before if how else ()), *numbers))
+    port.allowed = format_ranges((*(before if how else ()), *numbers))
     return True
 
 
-def bundle(device: Device, port: Port, lag: str, mode: str) -> None:
+def add_to_lag(device: Device, port: Port, lag: str, mode: str) -> None:
     """Make a port a member of a LAG."""
     group = device.lag(lag)
     if port.name not in group.members:
@@ -291,7 +291,7 @@ def bundle(device: Device, port: Port, lag: str, mode: str) -> None:
     port.lag, port.mode = group.name, "member"
 
 
-def enter_group(
+def set_static_group(
     groups: Groups, group: str, vlan: int, members: Iterable[str] = (), *, is_no: bool = False
 ) -> None:
     """Add a static group to a VLAN, or remove it if ``is_no`` is true."""
@@ -305,10 +305,10 @@ def enter_group(
 
 def add_ports(settings: Settings, name: str, listed: Iterable[str]) -> None:
     """Append ports to a setting that holds a port list."""
-    settings[name] = ", ".join(filter(None, (str(settings.get(name, "")), written(listed))))
+    settings[name] = ", ".join(filter(None, (str(settings.get(name, "")), format_port_list(listed))))
 
 
-def give_addresses(device: Device, *, is_needed: bool = False) -> None:
+def assign_querier_addresses(device: Device, *, is_needed: bool = False) -> None:
     """Set the source address of each querier to the address of its VLAN interface, unless it has one.
 
     If ``is_needed`` is true, disable the queriers whose VLAN has no address.

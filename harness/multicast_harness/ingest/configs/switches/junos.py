@@ -11,22 +11,22 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger, vlan_subject
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus, vlan_subject
 from multicast_harness.ingest.configs.base.model import Device, State
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.switches.junos_groups import resolve
 from multicast_harness.ingest.configs.switches.junos_ports import read_interfaces
 from multicast_harness.ingest.configs.switches.junos_protocols import read_protocols
-from multicast_harness.ingest.configs.switches.junos_vlans import Names, read_vlans
+from multicast_harness.ingest.configs.switches.junos_vlans import VlanIndex, read_vlans
 from multicast_harness.ingest.configs.syntax.junos_paths import tree
-from multicast_harness.ingest.configs.syntax.junos_tree import Node, settle
+from multicast_harness.ingest.configs.syntax.junos_tree import Node, classify_lines
 
 _PORT = re.compile(r"(?:ge|xe|et|fe|mge)-\d+/\d+/\d+(?::\d+)?|(?:ae|reth)\d+")
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     root = tree(ledger)
-    names = Names(doubts=resolve(root, ledger.lines))
+    names = VlanIndex(doubts=resolve(root, ledger.lines))
     instances = root.at("routing-instances") or Node(word="")
     places = (root, *instances.below)
     for place in places:
@@ -46,24 +46,24 @@ def _read(ledger: Ledger, device: Device) -> None:
                 device.routed[name].vrf = instance.word
     for place in places:
         read_protocols(device, place, names)
-    settle(root, ledger, _classify_path)
+    classify_lines(root, ledger, _classify_path)
     _record_subjects(device, ledger, names)
     for line, note in names.doubts:
-        ledger.doubt(line, note)
+        ledger.mark_not_understood(line, note)
     for line, topic in names.topics:
         ledger.set_topic(line, topic)
 
 
-def _classify_path(path: tuple[str, ...]) -> Fate | None:
+def _classify_path(path: tuple[str, ...]) -> LineStatus | None:
     """Return the status of a path that no parser has used, or None to leave the decision to the rules.
 
     Groups and interface ranges are templates. Their lines are classified where they are inherited.
     """
     is_template = path[0] == "groups" or path[:2] == ("interfaces", "interface-range")
-    return Fate.WITHOUT_INFLUENCE if is_template else None
+    return LineStatus.WITHOUT_INFLUENCE if is_template else None
 
 
-def _record_subjects(device: Device, ledger: Ledger, names: Names) -> None:
+def _record_subjects(device: Device, ledger: LineCoverage, names: VlanIndex) -> None:
     """Record which port or VLAN each line configures."""
     for line in ledger.lines:
         for clause in ledger.clauses(line):

@@ -6,9 +6,9 @@ import re
 from ipaddress import IPv4Interface
 
 from multicast_harness.assumptions import AssumptionTopic
-from multicast_harness.ingest.configs.base.model import Device, Port, Routed
-from multicast_harness.ingest.configs.base.vlan_ranges import ranges
-from multicast_harness.ingest.configs.switches.junos_vlans import Names
+from multicast_harness.ingest.configs.base.model import Device, Port, RoutedInterface
+from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges
+from multicast_harness.ingest.configs.switches.junos_vlans import VlanIndex
 from multicast_harness.ingest.configs.syntax.junos_tree import Node
 
 _LAYER3_INTERFACE = re.compile(
@@ -23,7 +23,7 @@ _OPTIONS = ("ether-options", "gigether-options", "fastether-options")
 _PARENTS = ("802.3ad", "redundant-parent")
 
 
-def read_interfaces(device: Device, root: Node, names: Names, *, is_whole: bool) -> None:
+def read_interfaces(device: Device, root: Node, names: VlanIndex, *, is_whole: bool) -> None:
     """Parse all interfaces. The VLANs must be parsed first."""
     interfaces = root.at("interfaces")
     for node in sorted(interfaces.below, key=_in_order) if interfaces is not None else ():
@@ -43,7 +43,7 @@ def _in_order(node: Node) -> list[str]:
     return [part.zfill(_SORT_WIDTH) if part.isdigit() else part for part in _NUMBER.split(node.word)]
 
 
-def _interface(device: Device, node: Node, names: Names, *, is_whole: bool) -> None:
+def _interface(device: Device, node: Node, names: VlanIndex, *, is_whole: bool) -> None:
     units = node.at("unit")
     below = units.below if units is not None else ()
     switching = [
@@ -72,7 +72,7 @@ def _interface(device: Device, node: Node, names: Names, *, is_whole: bool) -> N
             _routed(device, node, unit, names)
 
 
-def _port(device: Device, port: Port, node: Node, names: Names) -> bool:
+def _port(device: Device, port: Port, node: Node, names: VlanIndex) -> bool:
     """Fill in a port. Return whether it is switched or a LAG member, and not just a parent of IP units."""
     port.description = node.value("description")
     port.mtu = node.number("mtu")
@@ -96,7 +96,7 @@ def _port(device: Device, port: Port, node: Node, names: Names) -> bool:
     return is_switched or bool(port.lag)
 
 
-def _switched(device: Device, port: Port, found: Node, names: Names) -> None:
+def _switched(device: Device, port: Port, found: Node, names: VlanIndex) -> None:
     mode = found.value("port-mode") or found.value("interface-mode")
     port.mode = port.mode if port.mode == "member" else mode or port.mode
     port.native = found.number("native-vlan-id") or port.native
@@ -118,7 +118,7 @@ def _switched(device: Device, port: Port, found: Node, names: Names) -> None:
         port.allowed = "all"
     elif mode in {"trunk", "tagged-access"} or others:
         device.named.update(numbers)
-        port.allowed = ",".join(part for part in (ranges(numbers), *others) if part)
+        port.allowed = ",".join(part for part in (format_ranges(numbers), *others) if part)
     else:
         device.named.update(numbers)
         _of_vlans(port, numbers)
@@ -129,14 +129,14 @@ def _of_vlans(port: Port, numbers: list[int]) -> None:
     if not numbers:
         return
     if port.mode == "trunk" or len(set(numbers)) > 1 or port.allowed:
-        port.allowed = ",".join(part for part in (port.allowed, ranges(numbers)) if part)
+        port.allowed = ",".join(part for part in (port.allowed, format_ranges(numbers)) if part)
     else:
         port.vlan = numbers[0]
 
 
-def _routed(device: Device, node: Node, unit: Node, names: Names) -> None:
+def _routed(device: Device, node: Node, unit: Node, names: VlanIndex) -> None:
     name = f"{node.word}.{unit.word}"
-    found = device.routed.setdefault(name, Routed(name=name, vlan=names.routed.get(name)))
+    found = device.routed.setdefault(name, RoutedInterface(name=name, vlan=names.routed.get(name)))
     unit.is_used = True
     tag = unit.number("vlan-id")
     if tag is not None:
@@ -167,7 +167,7 @@ def _address(text: str) -> str:
         return "masked"
 
 
-def _filters(root: Node, names: Names) -> None:
+def _filters(root: Node, names: VlanIndex) -> None:
     """Flag the firewall filters on ports and VLANs that may drop multicast, which scenarios cannot model."""
     interfaces, vlans = root.at("interfaces"), root.at("vlans")
     units = (unit for interface in _below(interfaces) for unit in _below(interface.at("unit")))

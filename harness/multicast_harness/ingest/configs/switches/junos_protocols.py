@@ -8,12 +8,12 @@ from multicast_harness.ingest.configs.base.model import (
     Device,
     Feature,
     Groups,
-    Routed,
+    RoutedInterface,
     Settings,
     State,
     StaticGroup,
 )
-from multicast_harness.ingest.configs.switches.junos_vlans import Names
+from multicast_harness.ingest.configs.switches.junos_vlans import VlanIndex
 from multicast_harness.ingest.configs.syntax.junos_tree import Node
 
 _INTERFACE = re.compile(r"^[a-z][\w-]*[\d/]*\.\d+$")
@@ -29,7 +29,7 @@ _IGMP_SETTINGS = {
 }
 
 
-def read_protocols(device: Device, place: Node, names: Names) -> None:
+def read_protocols(device: Device, place: Node, names: VlanIndex) -> None:
     """Parse the IGMP, MLD and PIM settings of a switch or routing instance.
 
     The VLANs and interfaces must be parsed first.
@@ -51,7 +51,7 @@ def read_protocols(device: Device, place: Node, names: Names) -> None:
 # --- snooping -----------------------------------------------------------------------------------------------
 
 
-def _snooping(groups: Groups, found: Node | None, names: Names, place: Node) -> None:
+def _snooping(groups: Groups, found: Node | None, names: VlanIndex, place: Node) -> None:
     if found is None:
         return
     if found.is_off or found.take("disable"):
@@ -78,7 +78,7 @@ def _snooping(groups: Groups, found: Node | None, names: Names, place: Node) -> 
         groups.snooping.state = State.DEFAULT_DISABLED if is_off else groups.snooping.state
 
 
-def _vlans_in(place: Node, names: Names) -> tuple[int, ...]:
+def _vlans_in(place: Node, names: VlanIndex) -> tuple[int, ...]:
     """Return the VLANs of a routing instance, which are the scope of its ``vlan all``."""
     declared = [node for kind in ("vlans", "bridge-domains") if (node := place.at(kind)) is not None]
     return tuple(number for node in declared for vlan in node.below for number in names.of(vlan.word) or ())
@@ -131,7 +131,7 @@ def _numbers(settings: Settings, node: Node, names: dict[str, str]) -> None:
 # --- routers ------------------------------------------------------------------------------------------------
 
 
-def _routers(device: Device, protocols: Node, names: Names, vrf: str) -> None:
+def _routers(device: Device, protocols: Node, names: VlanIndex, vrf: str) -> None:
     """Parse the router settings. An interface sends queries if it has IGMP or PIM configured."""
     igmp = protocols.at("igmp")
     if igmp is not None:
@@ -159,7 +159,7 @@ def _routers(device: Device, protocols: Node, names: Names, vrf: str) -> None:
             found.runs_mld = not entry.take("disable")
 
 
-def _interfaces(igmp: Node, names: Names) -> list[Node]:
+def _interfaces(igmp: Node, names: VlanIndex) -> list[Node]:
     """Return the IGMP interfaces, including those listed without the ``interface`` keyword."""
     listed = igmp.at("interface")
     found = _all_first(listed)
@@ -177,14 +177,14 @@ def _all_first(interfaces: Node | None) -> list[Node]:
     return sorted(below, key=lambda node: node.word != "all")
 
 
-def _named(device: Device, node: Node, names: Names, vrf: str) -> list[Routed]:
+def _named(device: Device, node: Node, names: VlanIndex, vrf: str) -> list[RoutedInterface]:
     """Return the named interface. ``all`` selects the instance's interfaces except loopbacks."""
     if node.word == "all":
         found = device.routed.values()
         return [
             interface for interface in found if interface.vrf == vrf and not interface.name.startswith("lo")
         ]
-    unseen = Routed(
+    unseen = RoutedInterface(
         name=node.word, vlan=names.routed.get(node.word), address="none" if device.release else "unknown"
     )
     return [device.routed.setdefault(node.word, unseen)]

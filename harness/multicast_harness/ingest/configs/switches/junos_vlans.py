@@ -12,7 +12,7 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 
 @dataclass(slots=True, kw_only=True)
-class Names:
+class VlanIndex:
     """The IDs of named VLANs, and the interfaces that VLAN definitions refer to."""
 
     numbers: dict[str, tuple[int, ...]] = field(default_factory=dict)
@@ -36,7 +36,7 @@ class Names:
             self.doubt(child, note, topic)
 
 
-def read_vlans(device: Device, place: Node, names: Names) -> None:
+def read_vlans(device: Device, place: Node, names: VlanIndex) -> None:
     """Parse the VLANs and bridge domains of a switch, router or routing instance."""
     for kind in ("vlans", "bridge-domains"):
         found = place.at(kind)
@@ -44,7 +44,7 @@ def read_vlans(device: Device, place: Node, names: Names) -> None:
             _vlan(device, node, names)
 
 
-def _vlan(device: Device, node: Node, names: Names) -> None:
+def _vlan(device: Device, node: Node, names: VlanIndex) -> None:
     listed = [*node.values("vlan-id"), *node.values("vlan-id-list"), *node.values("vlan-range")]
     numbers = tuple(number for text in listed for number in vlans(text) or ())
     node.is_used = bool(numbers)

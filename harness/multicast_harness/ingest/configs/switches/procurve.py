@@ -10,8 +10,16 @@ from __future__ import annotations
 import re
 
 from multicast_harness.ingest.configs.base import ports
-from multicast_harness.ingest.configs.base.line_coverage import Ledger, vlan_subject
-from multicast_harness.ingest.configs.base.model import Device, Groups, Port, Routed, State, Vlan, state
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
+from multicast_harness.ingest.configs.base.model import (
+    Device,
+    Groups,
+    Port,
+    RoutedInterface,
+    State,
+    Vlan,
+    state,
+)
 from multicast_harness.ingest.configs.base.platform import FRAME_HEADER, Platform
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.switches import interfaces
@@ -43,67 +51,67 @@ _QUERIER: dict[tuple[str, ...], str] = {
 }
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     device.snooping.state = device.querier.state = State.DEFAULT_DISABLED
     read_heading(ledger, device, _HEADING)
     found = sections(ledger, _GRAMMAR)
     read_each(found, _READERS, device, ledger)
     read_each(found, ((("jumbo",), _jumbo),), device, ledger)
-    ports.carry_vlans(device)
+    ports.derive_port_vlans(device)
     for vlan in device.vlans.values():
         for name in (*vlan.tagged, *vlan.untagged) if vlan.mtu else ():
             (device.lags.get(name) or device.port(name)).mtu = vlan.mtu
-    interfaces.give_addresses(device, is_needed=True)
+    interfaces.assign_querier_addresses(device, is_needed=True)
 
 
 def _listed(text: str) -> list[str] | None:
     """Expand a port list, normalising the case of trunk names to ``Trk1``."""
-    found = ports.listed(text)
+    found = ports.parse_port_list(text)
     return found and [port.capitalize() if port[:3].lower() == "trk" else port for port in found]
 
 
-def _trunk(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _trunk(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a line such as ``trunk 1-4 trk1 lacp``, which combines ports into a LAG."""
     match () if statement.is_no else statement.words:
         case ("trunk", which, name, *how) if (
             not statement.is_no and (members := _listed(which)) and (lag := _listed(name))
         ):
             for member in members:
-                interfaces.bundle(
+                interfaces.add_to_lag(
                     device,
                     device.port(member),
                     lag[0],
                     "lacp" if "lacp" in " ".join(how).lower() else "static",
                 )
-            ledger.use(statement.line)
+            ledger.mark_used(statement.line)
         case _:
-            ledger.doubt(statement.line, "expected a port list followed by a trunk name")
+            ledger.mark_not_understood(statement.line, "expected a port list followed by a trunk name")
 
 
 # --- VLANs and their IGMP -----------------------------------------------------------------------------------
 
 
-def _vlan(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     numbers = vlans(statement.words[1])
     if numbers is None or (statement.is_no and len(statement.words) == 2):
-        ledger.doubt(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
+        ledger.mark_not_understood(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     about(ledger, statement, *map(vlan_subject, numbers))
     inline = Statement(line=statement.line, words=statement.words[2:], is_no=statement.is_no)
     for vlan in map(device.vlan, numbers):
         for child in (inline, *statement.children) if inline.words else statement.children:
             if _of_vlan(device, vlan, child):
-                ledger.use(child.line)
+                ledger.mark_used(child.line)
             elif child is inline:
-                ledger.doubt(child.line, "unrecognised option after the VLAN ID")
+                ledger.mark_not_understood(child.line, "unrecognised option after the VLAN ID")
 
 
 def _of_vlan(device: Device, vlan: Vlan, child: Statement) -> bool:
     match child.words:
         case ("name", *_):
             vlan.name = (
-                interfaces.title(child)
+                interfaces.parse_name(child)
                 if child.line.text.split()[0] == "name"
                 else child.words[-1].strip('"')
             )
@@ -120,8 +128,8 @@ def _of_vlan(device: Device, vlan: Vlan, child: Statement) -> bool:
             return True
         case ("ip", "address" | "pim-sparse" | "pim-dense", *_):
             name = f"vlan {vlan.number}"
-            return interfaces.take_routed(
-                device.routed.setdefault(name, Routed(name=name, vlan=vlan.number)), child
+            return interfaces.parse_routed_command(
+                device.routed.setdefault(name, RoutedInterface(name=name, vlan=vlan.number)), child
             )
         case _:
             return False
@@ -141,32 +149,32 @@ def _snooping(groups: Groups, vlan: int, rest: tuple[str, ...], *, is_no: bool) 
         case ("querier",):
             querier.state = state(not is_no)
         case ("static-group", group) if interfaces.is_group(group):
-            interfaces.enter_group(groups, group, vlan, is_no=is_no)
+            interfaces.set_static_group(groups, group, vlan, is_no=is_no)
         case ("auto", *_):
             pass
         case (how, *which) if how in _PORTS and (listed := _listed("".join(which))) is not None:
-            snooping.settings[("no_" if is_no else "") + _PORTS[how]] = ports.written(listed)
+            snooping.settings[("no_" if is_no else "") + _PORTS[how]] = ports.format_port_list(listed)
         case _:
-            return interfaces.take_number(querier.settings, _QUERIER, rest, is_no=is_no)
+            return interfaces.parse_numeric_setting(querier.settings, _QUERIER, rest, is_no=is_no)
     return True
 
 
-def _jumbo(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _jumbo(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a line such as ``jumbo max-frame-size 9216``.
 
     It applies to the VLANs with ``jumbo``. Their ports forward frames of this size in all VLANs.
     """
     size = (
-        interfaces.whole(statement.words[2:])
+        interfaces.parse_integer(statement.words[2:])
         if statement.begins("jumbo", "max-frame-size") and not statement.is_no
         else None
     )
     for vlan in device.vlans.values():
         vlan.mtu = size or vlan.mtu if vlan.mtu else None
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
 
 
-def _global_setting(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _global_setting(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     match statement.words:
         case ("igmp", "filter-unknown-mcast"):
             device.snooping.settings["drop_unknown"] = not statement.is_no
@@ -176,25 +184,25 @@ def _global_setting(device: Device, statement: Statement, ledger: Ledger) -> Non
             device.snooping.settings["fast_learn"] = "".join(which)
         case _:
             return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
 
 
 # --- ports --------------------------------------------------------------------------------------------------
 
 
-def _interface(device: Device, statement: Statement, ledger: Ledger) -> None:
+def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     names = _listed(statement.words[1])
     if names is None:
         return
-    ledger.use(statement.line)
+    ledger.mark_used(statement.line)
     about(ledger, statement, *names)
     if statement.words[2:]:
-        ledger.doubt(statement.line, "settings on the interface line itself are not parsed")
+        ledger.mark_not_understood(statement.line, "settings on the interface line itself are not parsed")
     for name in names:
         port = device.lag(name) if name.startswith("Trk") else device.port(name)
         for child in statement.children:
             if _of_port(device, port, child):
-                ledger.use(child.line)
+                ledger.mark_used(child.line)
 
 
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
@@ -206,7 +214,7 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
                 change = ports.remove if child.is_no else ports.add
                 change(vlan.tagged if how == "tagged" else vlan.untagged, [port.name])
         case _:
-            return interfaces.take_port(device, port, child)
+            return interfaces.parse_port_command(device, port, child)
     return True
 
 

@@ -11,12 +11,12 @@ import re
 from collections.abc import Iterator
 from ipaddress import IPv4Interface
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus
 from multicast_harness.ingest.configs.base.model import (
     Bridge,
     Device,
     Port,
-    Routed,
+    RoutedInterface,
     Settings,
     State,
     StaticGroup,
@@ -25,11 +25,11 @@ from multicast_harness.ingest.configs.base.model import (
     state,
 )
 from multicast_harness.ingest.configs.base.platform import Platform
-from multicast_harness.ingest.configs.base.vlan_ranges import ranges, vlans
+from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges, vlans
 from multicast_harness.ingest.configs.linux.bonds import bond_mode
 from multicast_harness.ingest.configs.switches._routeros_lines import account_for_lines
 from multicast_harness.ingest.configs.switches.routeros_tables import Row, Tables, tables
-from multicast_harness.ingest.configs.switches.routeros_vlans import tell_switch
+from multicast_harness.ingest.configs.switches.routeros_vlans import apply_bridge_settings
 
 _ABOUT = re.compile(
     r"^#\s*(?:.{0,40} by RouterOS (?P<by>\d[\w.]*)|version: (?P<version>\d[\w.]*)"
@@ -58,7 +58,7 @@ _PORT = {
 }
 
 
-def _read(ledger: Ledger, device: Device) -> None:
+def _read(ledger: LineCoverage, device: Device) -> None:
     found = tables(ledger)
     _about(device, found)
     account_for_lines(found, ledger)
@@ -70,7 +70,7 @@ def _read(ledger: Ledger, device: Device) -> None:
     _vlans(device, found, ledger)
     _groups(device, found)
     _routed(device, found)
-    tell_switch(device, found)
+    apply_bridge_settings(device, found)
 
 
 def _about(device: Device, found: Tables) -> None:
@@ -213,17 +213,17 @@ def _whole(text: str) -> int | None:
 # --- VLANs --------------------------------------------------------------------------------------------------
 
 
-def _vlans(device: Device, found: Tables, ledger: Ledger) -> None:
+def _vlans(device: Device, found: Tables, ledger: LineCoverage) -> None:
     tagged: dict[str, set[int]] = {}
     for row in found.of("interface bridge vlan"):
         bridge = device.bridges.get(row.get("bridge") or _only(device))
         numbers = vlans(row.get("vlan-ids"))
         if bridge is not None and not bridge.vlan_aware:
             for line in row.lines:
-                ledger.note(line, Fate.WITHOUT_INFLUENCE, "vlan-filtering is not enabled on the bridge")
+                ledger.note(line, LineStatus.WITHOUT_INFLUENCE, "vlan-filtering is not enabled on the bridge")
         elif numbers is None:
             for line in row.lines:
-                ledger.doubt(line, "expected a valid VLAN list")
+                ledger.mark_not_understood(line, "expected a valid VLAN list")
         else:
             ports = [name for name in row.get("tagged").split(",") if name]
             for name in ports:
@@ -246,7 +246,7 @@ def _vlans(device: Device, found: Tables, ledger: Ledger) -> None:
 
 def _mode(device: Device, port: Port, tagged: set[int]) -> None:
     if tagged:
-        port.allowed = ranges(tagged)
+        port.allowed = format_ranges(tagged)
         if port.native in tagged:
             port.settings["native_tagged"] = True
         port.mode = "trunk" if port.mode == "default" else port.mode
@@ -282,7 +282,7 @@ def _routed(device: Device, found: Tables) -> None:
         if name not in device.bridges or name in pim:
             vlan = device.vlan_ifs.get(name)
             mode = "sparse" if name in pim else ""
-            device.routed[name] = Routed(
+            device.routed[name] = RoutedInterface(
                 name=name, address=address, vlan=vlan.vlan if vlan else None, pim=mode
             )
 

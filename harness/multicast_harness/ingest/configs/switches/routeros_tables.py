@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness.ingest.configs.base.line_coverage import ANOTHER, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import SECOND_CONFIGURATION, LineCoverage
 from multicast_harness.ingest.outputs.base.text import Line
 
 _PROMPT = re.compile(r"^\[[^\]@\s]+@[^\]]{1,80}\] ?(?P<menu>/?[\w /-]{0,80})> ?(?P<command>.*)$")
@@ -77,7 +77,7 @@ class _Command:
     """Whether the command searches for its targets instead of modifying the menu's only item."""
 
 
-def tables(ledger: Ledger) -> Tables:
+def tables(ledger: LineCoverage) -> Tables:
     """Parse an export. Lines that cannot be interpreted are marked. Row lines get their status later."""
     found = Tables()
     menu, named = "", None
@@ -85,9 +85,9 @@ def tables(ledger: Ledger) -> Tables:
         text = whole
         if text.startswith("#"):
             if " by RouterOS " in text and any(" by RouterOS " in comment.text for comment in found.comments):
-                ledger.doubt(line, ANOTHER)
+                ledger.mark_not_understood(line, SECOND_CONFIGURATION)
                 break
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             found.comments.append(line)
             continue
         typed = _PROMPT.match(text)
@@ -100,7 +100,7 @@ def tables(ledger: Ledger) -> Tables:
         below, rest = _below(rest)
         verb = rest.split(maxsplit=1)[0] if rest else "print"
         if verb in {"print", "export"} or (typed is not None and verb not in _VERBS):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             continue
         if named is not None:
             found.menus[line.number] = named
@@ -108,7 +108,7 @@ def tables(ledger: Ledger) -> Tables:
     return found
 
 
-def _joined(ledger: Ledger) -> Iterator[tuple[Line, str]]:
+def _joined(ledger: LineCoverage) -> Iterator[tuple[Line, str]]:
     """Yield each line with its text, joining backslash continuations."""
     first: Line | None = None
     parts: list[str] = []
@@ -119,7 +119,7 @@ def _joined(ledger: Ledger) -> Iterator[tuple[Line, str]]:
         elif not text:
             continue
         else:
-            ledger.follow(line, first)
+            ledger.mark_continuation(line, first)
         if text.endswith("\\") and not text.startswith("#"):
             parts.append(text[:-1])
             continue

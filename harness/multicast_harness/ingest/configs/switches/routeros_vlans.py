@@ -27,7 +27,7 @@ _OWN = 1
 """The VLAN of a bridge that has no ``pvid``."""
 
 
-def tell_switch(device: Device, found: Tables) -> None:
+def apply_bridge_settings(device: Device, found: Tables) -> None:
     """Derive the snooping and querier settings from the bridges, per VLAN if a bridge is VLAN-aware."""
     bridges = tuple(device.bridges.values())
     device.snooping.state = _common({bridge.snooping for bridge in bridges})

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 
 if TYPE_CHECKING:
     from multicast_harness.ingest.configs.syntax.blocks import Statement
@@ -16,7 +16,7 @@ _MAX_CONTEXT = 8
 """The number of enclosing blocks that are recorded for a statement."""
 
 
-def record(ledger: Ledger, found: Iterable[Statement], negation: str = "no") -> None:
+def record(ledger: LineCoverage, found: Iterable[Statement], negation: str = "no") -> None:
     """Record the statements of a text in the ledger, each with the blocks that enclose it."""
     access_list: tuple[str, ...] = ()
     for statement in found:
@@ -37,7 +37,7 @@ def _normalised(statement: Statement, negation: str) -> str:
     return " ".join((*prefix, *statement.words))
 
 
-def about(ledger: Ledger, statement: Statement, *names: str) -> None:
+def about(ledger: LineCoverage, statement: Statement, *names: str) -> None:
     """Record that a block and all its lines configure the named interfaces or VLANs."""
     ledger.about(statement.line, *names)
     for child in statement.children:

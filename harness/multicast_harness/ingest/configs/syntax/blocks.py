@@ -11,9 +11,9 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.syntax._clauses import record
-from multicast_harness.ingest.outputs.base.text import Line, prompt
+from multicast_harness.ingest.outputs.base.text import Line, parse_prompt
 
 _BANNER = re.compile(
     r"^\s*(?:set )?banner\s+(?:(?:motd|login|exec|incoming|prompt-timeout|lcd)(?:\s+|$))?(?P<mark>\S.*)?$"
@@ -80,7 +80,7 @@ class Statement:
         return "".join(self.line.text.split(maxsplit=before)[before:])
 
 
-def statements(ledger: Ledger, *, negation: str = "no") -> tuple[Statement, ...]:
+def statements(ledger: LineCoverage, *, negation: str = "no") -> tuple[Statement, ...]:
     """Parse the text and return its top-level statements with their children."""
     kept = tuple(_settings(ledger))
     flat = not any(line.text[:1].isspace() for line in kept)
@@ -105,11 +105,11 @@ def nest(found: list[Statement], above: list[tuple[int, Statement]], one: Statem
     above.append((indent, one))
 
 
-def every(found: Iterable[Statement]) -> Iterator[Statement]:
+def walk_statements(found: Iterable[Statement]) -> Iterator[Statement]:
     """Yield the statements and all their descendants, depth first."""
     for statement in found:
         yield statement
-        yield from every(statement.children)
+        yield from walk_statements(statement.children)
 
 
 def _flat_indent(text: str, above: Sequence[tuple[int, Statement]]) -> int:
@@ -131,20 +131,20 @@ def _statement(line: Line, negation: str) -> Statement:
     return Statement(line=line, words=words[is_no or is_default :], is_no=is_no, is_default=is_default)
 
 
-def _settings(ledger: Ledger) -> Iterator[Line]:
+def _settings(ledger: LineCoverage) -> Iterator[Line]:
     """Yield the lines that may contain a setting, and mark the other lines as having no influence."""
     skip_until = 0
     unterminated: set[str] = set()
     for index, line in enumerate(ledger.lines):
         text = line.text
         if index < skip_until:
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         elif not text.strip():
             continue
         elif text.lstrip()[0] in "!#" or _NO_SETTING.match(text.strip()):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         elif (banner := _BANNER.match(text)) is not None or _CERTIFICATE.match(text):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             mark = "quit" if banner is None else _end_mark(banner["mark"]) if banner["mark"] else "EOF"
             if mark and mark not in unterminated:
                 following = range(index + 1, len(ledger.lines))
@@ -152,12 +152,12 @@ def _settings(ledger: Ledger) -> Iterator[Line]:
             if mark and skip_until <= index:
                 unterminated.add(mark)
                 if banner is not None:
-                    ledger.doubt(
+                    ledger.mark_not_understood(
                         line,
                         "the banner is not terminated, so the lines after it may be treated as banner text",
                     )
         else:
-            typed = prompt(text)
+            typed = parse_prompt(text)
             if typed is None:
                 yield line
             elif typed.command and not typed.command.startswith(_EXEC_COMMANDS):
@@ -165,7 +165,7 @@ def _settings(ledger: Ledger) -> Iterator[Line]:
                 is_within = _SUBMODE_PROMPT.match(text) and not _BEGINS.match(command)
                 yield Line(number=line.number, text=f" {command}" if is_within else command)
             else:
-                ledger.pass_over(line)
+                ledger.mark_irrelevant(line)
 
 
 def _expand_abbreviations(words: tuple[str, ...]) -> tuple[str, ...]:

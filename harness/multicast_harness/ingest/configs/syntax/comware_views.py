@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.syntax._clauses import record
 from multicast_harness.ingest.configs.syntax.blocks import Statement, nest
 from multicast_harness.ingest.outputs.base.text import Line
@@ -43,7 +43,7 @@ _SYSTEM_COMMAND = re.compile(
 """Matches system view commands, which end the current view in unindented text."""
 
 
-def views(ledger: Ledger) -> tuple[Statement, ...]:
+def views(ledger: LineCoverage) -> tuple[Statement, ...]:
     """Return the system view statements, each with the contents of the view that it opens."""
     found: list[Statement] = []
     above: list[tuple[int, Statement]] = []
@@ -75,7 +75,7 @@ def _statement(line: Line) -> Statement:
     return Statement(line=line, words=words, is_no=is_no)
 
 
-def _settings(ledger: Ledger) -> Iterator[Line | None]:
+def _settings(ledger: LineCoverage) -> Iterator[Line | None]:
     """Yield the lines that may contain a setting, and None at the end of each view."""
     lines = ledger.lines
     session = _Session()
@@ -83,18 +83,18 @@ def _settings(ledger: Ledger) -> Iterator[Line | None]:
     for at, line in enumerate(lines):
         text = line.text.strip()
         if at < header_ends or not text:
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             continue
         typed = _PROMPT.match(text)
         command = typed["command"].strip() if typed is not None else text
         if command.startswith(("#", "!")) or command in _ENDS:
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             yield None
         elif (header := _HEADER.match(command)) is not None:
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             header_ends = _end_of_header(lines, at, header["mark"], header["text"])
         elif not command or command.startswith(("display ", "dis ", "save ", "screen-length ")):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         else:
             yield from (line,) if typed is None else session.typed(line, typed["where"], command)
 

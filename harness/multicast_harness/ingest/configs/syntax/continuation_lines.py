@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.outputs.base.text import Line
 
 
-def unwrapped(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Line]:
+def join_continuations(ledger: LineCoverage, lines: Sequence[Line]) -> Iterator[Line]:
     """Yield the non-empty lines with continuations joined. Comments cannot be continued."""
     held: list[Line] = []
     for line in lines:
@@ -23,12 +23,12 @@ def unwrapped(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Line]:
         yield from _joined(ledger, held)
 
 
-def _joined(ledger: Ledger, held: Sequence[Line]) -> Iterator[Line]:
+def _joined(ledger: LineCoverage, held: Sequence[Line]) -> Iterator[Line]:
     first = held[0]
     for other in held[1:]:
-        ledger.follow(other, first)
+        ledger.mark_continuation(other, first)
     text = " ".join(line.text.rstrip("\\").rstrip() for line in held)
     if text.strip():
         yield Line(number=first.number, text=text) if len(held) > 1 else first
     else:
-        ledger.pass_over(first)
+        ledger.mark_irrelevant(first)

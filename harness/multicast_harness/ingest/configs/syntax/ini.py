@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
-from multicast_harness.ingest.configs.syntax.continuation_lines import unwrapped
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness.ingest.configs.syntax.continuation_lines import join_continuations
 from multicast_harness.ingest.outputs.base.text import Line
 
 _REMARK = re.compile(r"\s[#;]\s*[A-Za-z]")
@@ -40,25 +40,25 @@ class Section:
         return next((entry.value for entry in reversed(self.entries) if entry.key == key), "")
 
 
-def sections(ledger: Ledger, lines: Sequence[Line]) -> Iterator[Section]:
+def sections(ledger: LineCoverage, lines: Sequence[Line]) -> Iterator[Section]:
     """Yield the sections. Lines that are neither headers nor entries are marked as not understood."""
     section: Section | None = None
-    for line in unwrapped(ledger, lines):
+    for line in join_continuations(ledger, lines):
         text = line.text.strip()
         if text[0] in "#;":
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         elif text[0] == "[" and text[-1] == "]":
             if section is not None:
                 yield section
             section = Section(line=line, name=text[1:-1].strip())
         elif "=" not in text:
-            ledger.doubt(line, "expected a [section] header or a key=value pair")
+            ledger.mark_not_understood(line, "expected a [section] header or a key=value pair")
         elif section is None:
-            ledger.doubt(line, "this setting is not inside any section")
+            ledger.mark_not_understood(line, "this setting is not inside any section")
         else:
             key, _, value = text.partition("=")
             if _REMARK.search(value) and key.strip().lower() not in _FREE:
-                ledger.doubt(
+                ledger.mark_not_understood(
                     line, "inline comments are not supported, so this comment becomes part of the value"
                 )
             else:

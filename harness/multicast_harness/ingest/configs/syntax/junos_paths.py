@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness.ingest.configs.base.line_coverage import ANOTHER, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import SECOND_CONFIGURATION, LineCoverage
 from multicast_harness.ingest.configs.syntax.junos_tree import Node
 from multicast_harness.ingest.outputs.base.text import Line
 
@@ -49,7 +49,7 @@ _PORT = re.compile(r"^(?:(?:ge|xe|et|fe|mge)-\d+/\d+/\d+|(?:ae|reth)\d+|irb|vlan
 class _Reader:
     """The parser state: the tree built so far and the current position in it."""
 
-    ledger: Ledger
+    ledger: LineCoverage
     root: Node = field(default_factory=lambda: Node(word=""))
     edited: tuple[str, ...] = ()
     """The path of the last banner."""
@@ -101,7 +101,7 @@ class _Reader:
         if self.shown and len(self.shown) < _MAX_DEPTH:
             self._node(self.shown).openers.append(line)
         else:
-            self.ledger.pass_over(line)
+            self.ledger.mark_irrelevant(line)
 
     # --- set and related commands ---------------------------------------------------------------------------
 
@@ -119,9 +119,9 @@ class _Reader:
         elif verb in {"delete", "deactivate", "activate"}:
             self._alter(verb, path, line)
         elif verb in {"rename", "copy"}:
-            self.ledger.doubt(line, f"the {verb} command is not supported")
+            self.ledger.mark_not_understood(line, f"the {verb} command is not supported")
         elif verb in {"annotate", "protect", "unprotect"}:
-            self.ledger.pass_over(line)
+            self.ledger.mark_irrelevant(line)
 
     def _absolute(self, words: Sequence[str]) -> tuple[str, ...]:
         """Prefix a relative path with the path of the last banner."""
@@ -139,10 +139,10 @@ class _Reader:
             above = found
         if verb == "delete":
             if above.drop(path[-1], self.ledger):
-                self.ledger.use(line)
+                self.ledger.mark_used(line)
         elif path[-1] in above.children:
             above.children[path[-1]].is_off = verb == "deactivate"
-            self.ledger.use(line)
+            self.ledger.mark_used(line)
 
     # --- curly-brace notation -------------------------------------------------------------------------------
 
@@ -205,7 +205,7 @@ class _Reader:
         if opens:
             self.blocks.append((*block, *words)[:_MAX_DEPTH])
         if len(before) >= _MAX_DEPTH:
-            self.ledger.doubt(line, "this statement is nested too deeply")
+            self.ledger.mark_not_understood(line, "this statement is nested too deeply")
             return
         for value in words[at:]:
             path = (*before, value)
@@ -229,10 +229,10 @@ class _Reader:
             path[:-1] == ("system", "host-name") and above.children and path[-1] not in above.children
         ):
             self.is_at_end = True
-            self.ledger.doubt(line, ANOTHER)
+            self.ledger.mark_not_understood(line, SECOND_CONFIGURATION)
             return
         if not opens:
-            above.makes_room(path[-1], self.ledger)
+            above.clear_old_value(path[-1], self.ledger)
         node = above.child(path[-1])
         (node.openers if opens else node.lines).append(line)
         self.settings.add(line.number)
@@ -241,7 +241,7 @@ class _Reader:
         """Skip the lines that contain only punctuation or comments."""
         for line in self.closers:
             if line.number not in self.settings:
-                self.ledger.pass_over(line)
+                self.ledger.mark_irrelevant(line)
 
     def _node(self, path: Sequence[str]) -> Node:
         node = self.root
@@ -250,7 +250,7 @@ class _Reader:
         return node
 
 
-def tree(ledger: Ledger) -> Node:
+def tree(ledger: LineCoverage) -> Node:
     """Parse a text into a tree.
 
     Lines without influence are marked in the ledger. The lines in the tree get their status later.
@@ -266,7 +266,7 @@ def tree(ledger: Ledger) -> Node:
         elif (banner := _BANNER.match(text)) is not None:
             reader.banner(line, banner["path"])
         elif _ROLE.match(text) or text.startswith("#"):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         elif (prompt := _PROMPT.match(text)) is not None:
             reader.command(line, prompt["command"].strip(), configures=prompt["mode"] == "#")
         elif _WALK.match(text):
@@ -277,14 +277,14 @@ def tree(ledger: Ledger) -> Node:
             if text[0] == "+":
                 reader.curly(line, text[1:])
             else:
-                ledger.pass_over(line)
+                ledger.mark_irrelevant(line)
         else:
             reader.curly(line, text)
     reader.finish()
     return reader.root
 
 
-def _without_texts(ledger: Ledger) -> Iterator[Line]:
+def _without_texts(ledger: LineCoverage) -> Iterator[Line]:
     """Yield the lines, collapsing each statement with a multi-line string to one line without the string."""
     lines, at = ledger.lines, 0
     while at < len(lines):
@@ -294,7 +294,7 @@ def _without_texts(ledger: Ledger) -> Iterator[Line]:
             before, after = line.text.rpartition('"')[0], lines[end].text.rpartition('"')[2]
             line = Line(number=line.number, text=f'{before}"..."{after}')
             for continuation in lines[at : end + 1]:
-                ledger.follow(continuation, line)
+                ledger.mark_continuation(continuation, line)
             at = end + 1
         yield line
 

@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from multicast_harness.ingest.configs.base.line_coverage import Fate, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus
 from multicast_harness.ingest.outputs.base.text import Line
 
 _SINGLE = re.compile(
@@ -46,7 +46,7 @@ class Node:
                 self.patterns.append(word)
         return found
 
-    def drop(self, word: str, ledger: Ledger) -> bool:
+    def drop(self, word: str, ledger: LineCoverage) -> bool:
         """Remove a child and its descendants, and mark their lines as having no influence."""
         found = self.children.pop(word, None)
         if found is None:
@@ -56,14 +56,14 @@ class Node:
         found.pass_over(ledger)
         return True
 
-    def pass_over(self, ledger: Ledger) -> None:
+    def pass_over(self, ledger: LineCoverage) -> None:
         """Mark the lines of this node and its descendants as having no influence."""
         for line in (*self.lines, *self.openers):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         for child in self.children.values():
             child.pass_over(ledger)
 
-    def makes_room(self, word: str, ledger: Ledger) -> None:
+    def clear_old_value(self, word: str, ledger: LineCoverage) -> None:
         """Remove the old value of a single-valued keyword before ``word`` replaces it."""
         if self.children and word not in self.children and self._has_one_value:
             for other in [child.word for child in self.children.values() if not child.children]:
@@ -143,22 +143,22 @@ class Node:
 
 _MAX_DIGITS = 12
 _DECIMAL = re.compile(r"[0-9]{1,9}(?:\.[0-9]{1,6})?")
-Judge = Callable[[tuple[str, ...]], Fate | None]
+Judge = Callable[[tuple[str, ...]], LineStatus | None]
 
 
-def settle(root: Node, ledger: Ledger, judge: Judge) -> None:
+def classify_lines(root: Node, ledger: LineCoverage, judge: Judge) -> None:
     """Set the status of each line. ``judge`` decides about unused paths, or returns None to leave them open.
 
     A line can appear at several paths. It stays open if any of those paths is open.
     """
     open_lines: set[int] = set()
-    decided: list[tuple[Line, Fate]] = []
+    decided: list[tuple[Line, LineStatus]] = []
     _classify_node(root, (), ledger, judge, open_lines, decided)
     for line, fate in decided:
         if line.number in open_lines:
             continue
-        if fate is Fate.WITHOUT_INFLUENCE:
-            ledger.pass_over(line)
+        if fate is LineStatus.WITHOUT_INFLUENCE:
+            ledger.mark_irrelevant(line)
         else:
             ledger.note(line, fate)
 
@@ -166,26 +166,26 @@ def settle(root: Node, ledger: Ledger, judge: Judge) -> None:
 def _classify_node(
     node: Node,
     path: tuple[str, ...],
-    ledger: Ledger,
+    ledger: LineCoverage,
     judge: Judge,
     open_lines: set[int],
-    decided: list[tuple[Line, Fate]],
+    decided: list[tuple[Line, LineStatus]],
 ) -> bool:
     if node.is_off:
         for line in (*node.lines, *node.openers) if node.is_used else ():
-            ledger.use(line, "deactivated")
+            ledger.mark_used(line, "deactivated")
         node.pass_over(ledger)
         return node.is_used
     used = node.is_used
     for word, child in node.children.items():
         used |= _classify_node(child, (*path, word), ledger, judge, open_lines, decided)
-    fate = Fate.USED if node.is_used or not node.lines else judge(path)
+    fate = LineStatus.USED if node.is_used or not node.lines else judge(path)
     for line in node.lines:
-        if fate is not Fate.WITHOUT_INFLUENCE:
+        if fate is not LineStatus.WITHOUT_INFLUENCE:
             ledger.record(line, " ".join(path))
         if fate is None:
             open_lines.add(line.number)
         else:
             decided.append((line, fate))
-    decided.extend((line, Fate.USED if used else Fate.WITHOUT_INFLUENCE) for line in node.openers)
+    decided.extend((line, LineStatus.USED if used else LineStatus.WITHOUT_INFLUENCE) for line in node.openers)
     return used

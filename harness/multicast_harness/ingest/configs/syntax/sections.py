@@ -17,11 +17,11 @@ from dataclasses import dataclass
 from enum import Enum, auto
 
 from multicast_harness.ingest.configs.base._classify import rule_for
-from multicast_harness.ingest.configs.base.line_coverage import Clause, Ledger
+from multicast_harness.ingest.configs.base.line_coverage import Clause, LineCoverage
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.syntax._clauses import record
 from multicast_harness.ingest.configs.syntax.blocks import Statement
-from multicast_harness.ingest.outputs.base.text import Line, prompt
+from multicast_harness.ingest.outputs.base.text import Line, parse_prompt
 
 _MODE = re.compile(
     r"^(?:\([\w. -]{1,40}\) ?|[A-Za-z][\w. -]{0,40})\((?P<mode>[\w/ .:,-]{1,40})\) ?# ?(?P<command>.*)$"
@@ -106,14 +106,14 @@ class _Row:
         return len(self.line.text) - len(self.line.text.lstrip())
 
 
-Reader = Callable[[Device, Statement, Ledger], None]
+Reader = Callable[[Device, Statement, LineCoverage], None]
 
 
 def read_each(
     found: Iterable[Statement],
     readers: Sequence[tuple[tuple[str, ...], Reader]],
     device: Device,
-    ledger: Ledger,
+    ledger: LineCoverage,
 ) -> None:
     """Pass each statement to the first reader whose keywords it starts with.
 
@@ -127,25 +127,25 @@ def read_each(
             reader(device, statement, ledger)
 
 
-def read_heading(ledger: Ledger, device: Device, pattern: re.Pattern[str]) -> None:
+def read_heading(ledger: LineCoverage, device: Device, pattern: re.Pattern[str]) -> None:
     """Extract device details from comments, using the pattern's groups release, product and host."""
     for line in ledger.lines:
         found = pattern.match(line.text.strip())
         for name, value in found.groupdict().items() if found else ():
             if value and not getattr(device, name):
                 setattr(device, name, value.strip())
-                ledger.use(line)
+                ledger.mark_used(line)
 
 
-def ignore(device: Device, one: Statement, ledger: Ledger) -> None:
+def ignore(device: Device, one: Statement, ledger: LineCoverage) -> None:
     """Ignore a statement and its children, whose keywords have a different meaning in this context."""
     del device
-    ledger.pass_over(one.line)
+    ledger.mark_irrelevant(one.line)
     for child in one.children:
         ignore(Device(platform=""), child, ledger)
 
 
-def sections(ledger: Ledger, grammar: Grammar) -> tuple[Statement, ...]:
+def sections(ledger: LineCoverage, grammar: Grammar) -> tuple[Statement, ...]:
     """Parse the text and return its top-level statements with their children."""
     rows = tuple(_rows(ledger, grammar))
     indents = {row.indent for row in rows if row.stands is _Position.AS_INDENTED}
@@ -168,7 +168,7 @@ def sections(ledger: Ledger, grammar: Grammar) -> tuple[Statement, ...]:
 class _BlockBuilder:
     """Assigns consecutive lines to their blocks."""
 
-    def __init__(self, *, ledger: Ledger, grammar: Grammar, base: int) -> None:
+    def __init__(self, *, ledger: LineCoverage, grammar: Grammar, base: int) -> None:
         self.found: list[Statement] = []
         self._ledger = ledger
         self._grammar = grammar
@@ -217,7 +217,7 @@ class _BlockBuilder:
         text = " ".join(line.text.split())
         self._ledger.record(line, text)
         if rule_for(Clause((), text)) is None:
-            self._ledger.doubt(line, "the line that opens this block is missing from the input")
+            self._ledger.mark_not_understood(line, "the line that opens this block is missing from the input")
 
 
 def _statement(line: Line) -> Statement:
@@ -235,7 +235,7 @@ def _expanded_text(statement: Statement) -> str:
 # --- lines that can set something ---------------------------------------------------------------------------
 
 
-def _rows(ledger: Ledger, grammar: Grammar) -> Iterator[_Row]:
+def _rows(ledger: LineCoverage, grammar: Grammar) -> Iterator[_Row]:
     is_output, banner_ends, stands = False, -1, _Position.AS_INDENTED
     base = min((len(line.text) - len(line.text.lstrip()) for line in ledger.lines if line.text), default=0)
     for at, line in enumerate(ledger.lines):
@@ -246,25 +246,25 @@ def _rows(ledger: Ledger, grammar: Grammar) -> Iterator[_Row]:
         if typed is not None:
             is_output, stands = _is_output(typed.line.text), _Position.AS_INDENTED
             if is_output or _changes_nothing(typed.line.text):
-                ledger.pass_over(line)
+                ledger.mark_irrelevant(line)
             else:
                 stands = _Position.BEHIND_TYPED
                 if typed.stands is _Position.AT_END:
-                    ledger.pass_over(line)
+                    ledger.mark_irrelevant(line)
                 yield typed
             continue
         is_output = _STATE.match(text) is not None or (is_output and not grammar.heads.match(text))
         if at <= banner_ends or is_output or _LOGGED.match(text):
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
         elif text[0] in grammar.comments:
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             if text == "!":
                 yield _Row(line=line, stands=_Position.AT_BARE)
         elif text in {"exit", "end", "quit"}:
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             yield _Row(line=line, stands=_Position.AT_END)
         elif (banner := _BANNER.match(text)) is not None:
-            ledger.pass_over(line)
+            ledger.mark_irrelevant(line)
             banner_ends = _end_of_banner(ledger.lines, at, banner["mark"] or "")
         else:
             yield _Row(line=line, stands=stands)
@@ -288,7 +288,7 @@ def _typed(line: Line, base: int) -> _Row | None:
     elif exec_ is not None and _changes_nothing(exec_["command"] or "enable"):
         command, is_outside = exec_["command"], True
     else:
-        parsed = prompt(text)
+        parsed = parse_prompt(text)
         if parsed is None or not (parsed.host or _SHOW.match(parsed.command)):
             return None
         command, is_outside = parsed.command, True

@@ -1,7 +1,8 @@
 """Finds the lines that may report a problem although no fact represents them.
 
-A parser accepts many lines of an output without extracting anything from them. ``symptom`` examines those
-lines. ``unknown_gaps`` examines the lines that no parser accepted: each matters unless a rule exempts it.
+A parser accepts many lines of an output without extracting anything from them. ``find_symptom`` examines
+those lines. ``unknown_gaps`` examines the lines that no parser accepted: each matters unless a rule exempts
+it.
 """
 
 from __future__ import annotations
@@ -105,7 +106,7 @@ _UNSCANNED = frozenset(
 """Outputs whose accepted lines contain words such as "error" in names, keys, headings or conclusions."""
 
 
-def symptom(section: str, text: str) -> str:
+def find_symptom(section: str, text: str) -> str:
     """Return the problem that an accepted line of an output reports, or "" if it reports none."""
     if "log of " in section:
         return ""  # The log parsers account for each of their lines.

@@ -23,7 +23,7 @@ class Block:
 
 
 @dataclass(slots=True, kw_only=True)
-class Sheet:
+class ParseContext:
     """The state of parsing a block: the facts found and the numbers of the recognised lines.
 
     ``name`` overrides the format's name if the block turns out to differ from what its first line suggested.
@@ -47,7 +47,7 @@ class Sheet:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Shape:
+class OutputFormat:
     """An output format, with the pattern that starts it and a parser that returns one sheet per tool run.
 
     ``verified`` is False if no documentation of the format was found.
@@ -55,34 +55,36 @@ class Shape:
 
     name: str
     begins: re.Pattern[str]
-    read: Callable[[Block, bool], tuple[Sheet, ...]]
+    read: Callable[[Block, bool], tuple[ParseContext, ...]]
     verified: bool = True
     holds: tuple[str, ...] = ()
     """A prefilter for unanchored ``begins`` patterns: every matching line contains one of these strings."""
 
 
-def shape(
+def define_format(
     name: str,
     begins: str,
-    read: Callable[[Sheet], None],
+    read: Callable[[ParseContext], None],
     *,
     verified: bool = True,
     holds: tuple[str, ...] = (),
     each: bool = False,
-) -> Shape:
+) -> OutputFormat:
     """Create a format whose parser fills one sheet per block.
 
     Set ``each`` if an output's first line occurs only once per output. A repetition of that line then starts
     another host's output, which gets a separate sheet.
     """
 
-    def parse(block: Block, known: bool) -> tuple[Sheet, ...]:
-        sheets = tuple(Sheet(block=part, verified=known) for part in (_outputs(block) if each else (block,)))
+    def parse(block: Block, known: bool) -> tuple[ParseContext, ...]:
+        sheets = tuple(
+            ParseContext(block=part, verified=known) for part in (_outputs(block) if each else (block,))
+        )
         for sheet in sheets:
             read(sheet)
         return sheets
 
-    return Shape(name=name, begins=re.compile(begins), read=parse, verified=verified, holds=holds)
+    return OutputFormat(name=name, begins=re.compile(begins), read=parse, verified=verified, holds=holds)
 
 
 def _outputs(block: Block) -> Iterator[Block]:
@@ -94,7 +96,7 @@ def _outputs(block: Block) -> Iterator[Block]:
         yield part if start == 0 else replace(part, host="", command="")
 
 
-def quick(shapes: Iterable[Shape]) -> Callable[[str], bool]:
+def build_prefilter(shapes: Iterable[OutputFormat]) -> Callable[[str], bool]:
     """Return a fast prefilter that accepts every line that starts one of the formats, and few others."""
     known = tuple(shapes)
     patterns = (
@@ -117,7 +119,7 @@ def vlan_of(interface: str) -> str:
     return match["vlan"] if match else ""
 
 
-def number(text: str | None) -> float | None:
+def parse_float(text: str | None) -> float | None:
     """Parse a floating-point number. Return None if the text is missing or invalid."""
     try:
         return float(text) if text else None
@@ -125,7 +127,7 @@ def number(text: str | None) -> float | None:
         return None
 
 
-def whole(text: str | None) -> int | None:
+def parse_int(text: str | None) -> int | None:
     """Parse the integer at the start of the text. Return None if there is none."""
     match = re.match(r"\s*(\d{1,9})\b", text or "")
     return int(match[1]) if match is not None else None
@@ -135,7 +137,7 @@ _SPAN = re.compile(r"(\d{1,9}) ?(d|h|m|s)")
 _UNITS = {"d": 86400.0, "h": 3600.0, "m": 60.0, "s": 1.0}
 
 
-def span_s(text: str) -> float | None:
+def parse_duration_s(text: str) -> float | None:
     """Parse ``1h 23m 55s``, ``2min 5sec``, ``00:02:05`` or ``125`` into seconds. Return None otherwise."""
     text = text.strip().replace("min", "m").replace("sec", "s")
     if re.fullmatch(r"\d{1,6}(?:\.\d{1,6})?", text):

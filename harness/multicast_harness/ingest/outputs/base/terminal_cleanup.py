@@ -57,7 +57,7 @@ _SPECIAL_CHARACTER = re.compile(r"[^\t -~]|\^\[\[")
 _MARKED = re.compile(r"^[ \t]*(?:[-`~\[{<(>]|lines \d)|[`\]}>]$", re.IGNORECASE)
 
 
-def rows(text: str) -> list[str]:
+def displayed_lines(text: str) -> list[str]:
     """Return the lines of a text as they were displayed, accepting any line endings.
 
     A carriage return within a line starts a new line, unless a pager uses it to overwrite its prompt.

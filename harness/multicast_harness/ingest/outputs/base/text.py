@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from multicast_harness.ingest.outputs.base.terminal_cleanup import rows
+from multicast_harness.ingest.outputs.base.terminal_cleanup import displayed_lines
 
 _ROUTEROS = re.compile(r"^\[[\w.+-]+@(?P<host>[^\]\s]+)\] ?(?P<command>/?.*)$")
 _SHELL = re.compile(r"^\[?[\w.-]+@(?P<host>[\w-]+)[^#$>%]{0,120}[#$>%] ?(?P<command>.*)$")
@@ -67,12 +67,12 @@ class Prompt:
     command: str
 
 
-def lines_of(text: str) -> tuple[Line, ...]:
-    """Return the numbered lines of a text as they were displayed (see ``rows``)."""
-    return tuple(Line(number=number, text=row) for number, row in enumerate(rows(text), start=1))
+def numbered_lines(text: str) -> tuple[Line, ...]:
+    """Return the numbered lines of a text as they were displayed (see ``displayed_lines``)."""
+    return tuple(Line(number=number, text=row) for number, row in enumerate(displayed_lines(text), start=1))
 
 
-def prompt(text: str) -> Prompt | None:
+def parse_prompt(text: str) -> Prompt | None:
     """Parse a shell or switch prompt at the start of a line. Return None if there is none."""
     if len(text) > _MAX_PROMPT_LENGTH or _NO_PROMPT.match(text) is not None:
         return None
@@ -94,7 +94,7 @@ def prompt(text: str) -> Prompt | None:
     return None
 
 
-def heading(text: str) -> str:
+def parse_heading(text: str) -> str:
     """Return the host named by a heading such as ``n1:`` or ``=== n1 ===``, or an empty string."""
     match = _HEADING.match(text) if len(text) <= _MAX_PROMPT_LENGTH else None
     if match is None or _NO_HOST.fullmatch(match["host"]) is not None:

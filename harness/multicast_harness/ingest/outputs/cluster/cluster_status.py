@@ -12,7 +12,7 @@ import re
 from dataclasses import replace
 
 from multicast_harness.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, TotemSettings
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape, whole
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format, parse_int
 from multicast_harness.ingest.outputs.base.text import Line
 
 _PAIR = re.compile(r"^\s*(?P<key>[A-Z][\w ]{1,30}?):\s*(?P<value>.*)$")
@@ -28,7 +28,7 @@ _NODE = re.compile(
 )
 
 
-def _quorum(sheet: Sheet) -> None:
+def _quorum(sheet: ParseContext) -> None:
     """Parse titled key/value sections and the member table, where a quorum device has node ID 0."""
     values: dict[str, str] = {}
     members: list[str] = []
@@ -61,9 +61,9 @@ def _quorum(sheet: Sheet) -> None:
             at=at,
             local=local,
             members=tuple(dict.fromkeys(members)),
-            count=whole(values.get("Nodes")) or len(members) or None,
-            votes=whole(values.get("Total votes")),
-            expected=whole(values.get("Expected votes")),
+            count=parse_int(values.get("Nodes")) or len(members) or None,
+            votes=parse_int(values.get("Total votes")),
+            expected=parse_int(values.get("Expected votes")),
             quorate=quorate.startswith("Yes") if quorate else None,
             qdevice=qdevice or "Qdevice" in values.get("Flags", ""),
         )
@@ -75,7 +75,7 @@ def _quorum(sheet: Sheet) -> None:
 _CMAN = r"^Version: [56]\.\d\.\d$|^Protocol version: \d|^Cluster Member: (?:Yes|No)$"
 
 
-def _cman(sheet: Sheet) -> None:
+def _cman(sheet: ParseContext) -> None:
     """Parse key/value lines. Without quorum, "Activity blocked" follows the number of votes."""
     values: dict[str, str] = {}
     for line in sheet.block.lines:
@@ -94,9 +94,9 @@ def _cman(sheet: Sheet) -> None:
             at=at,
             local=local,
             members=(local,) if values["Nodes"].strip() == "1" and local else (),
-            count=whole(values["Nodes"]),
-            votes=whole(values.get("Total votes")),
-            expected=whole(values.get("Expected votes")),
+            count=parse_int(values["Nodes"]),
+            votes=parse_int(values.get("Total votes")),
+            expected=parse_int(values.get("Expected votes")),
             quorate="blocked" not in values["Quorum"],
             qdevice="Quorum device votes" in values,
         )
@@ -113,7 +113,7 @@ _CMAN_NODE = re.compile(
 )
 
 
-def _cman_nodes(sheet: Sheet) -> None:
+def _cman_nodes(sheet: ParseContext) -> None:
     """Parse the node table. Nodes are members (M) or dead (X), and a quorum disk appears as its device."""
     states: dict[str, str] = {}
     for line in sheet.block.lines:
@@ -160,7 +160,7 @@ _PACEMAKER_REST = re.compile(
 )
 
 
-def _pacemaker(sheet: Sheet) -> None:
+def _pacemaker(sheet: ParseContext) -> None:
     """Parse node states from lists and per-node lines. Only per-node lines show that a node is unclean."""
     states: dict[str, bool] = {}
     quorate: bool | None = None
@@ -173,7 +173,7 @@ def _pacemaker(sheet: Sheet) -> None:
         elif node := _ONE_NODE.match(text):
             states[node["name"]] = node["state"] in {"online", "standby"}
         elif count := _CONFIGURED.match(text):
-            configured = whole(count["votes"] or count["count"])
+            configured = parse_int(count["votes"] or count["count"])
         elif not _PACEMAKER_REST.match(text):
             continue
         if partition := _PARTITION.search(text):
@@ -201,7 +201,7 @@ _ELEMENT = re.compile(r"^\s*</?(?P<what>[\w-]+)(?P<rest>[^>]*)>?")
 _ATTRIBUTE = re.compile(r"\b(?P<key>[\w-]+)=\"(?P<value>[^\"]*)\"")
 
 
-def _pacemaker_xml(sheet: Sheet) -> None:
+def _pacemaker_xml(sheet: ParseContext) -> None:
     """Parse ``crm_mon -X`` line by line for the quorum state and the present and missing nodes."""
     states: dict[str, bool] = {}
     quorate: bool | None = None
@@ -215,7 +215,7 @@ def _pacemaker_xml(sheet: Sheet) -> None:
         if element["what"] == "current_dc" and "with_quorum" in values:
             quorate = values["with_quorum"] == "true"
         elif element["what"] == "nodes_configured":
-            configured = whole(values.get("number"))
+            configured = parse_int(values.get("number"))
         elif element["what"] == "node" and {"name", "online"} <= values.keys():
             states[values["name"]] = values["online"] == "true" and values.get("unclean") != "true"
     if states:
@@ -246,7 +246,7 @@ _OF_NODE = re.compile(
 )
 
 
-def _links(sheet: Sheet) -> None:
+def _links(sheet: ParseContext) -> None:
     """Parse the fault status of corosync 2 rings and the per-node connectivity of corosync 3 links."""
     links: list[ClusterLink] = []
     for line in sheet.block.lines:
@@ -279,7 +279,7 @@ _MEMBER = re.compile(r"\bmembers\.(?P<id>\d+)\.(?P<what>ip|status)$")
 _ADDRESSES = re.compile(r"r\((?P<ring>\d)\) ip\((?P<address>[^()]*)\)")
 
 
-def _keys(sheet: Sheet) -> None:
+def _keys(sheet: ParseContext) -> None:
     """Parse key/value lines for each known node's ring addresses and whether it has left."""
     addresses: dict[str, str] = {}
     left: set[str] = set()
@@ -315,12 +315,12 @@ def _keys(sheet: Sheet) -> None:
         )
 
 
-SHAPES = (
-    shape("corosync-quorumtool", rf"{_TITLE}|{_COLUMNS.pattern}", _quorum, each=True),
-    shape("corosync-cfgtool -s", _LINKS, _links, each=True),
-    shape("corosync-cmapctl", _KEY.pattern, _keys),
-    shape("cman_tool status", _CMAN, _cman, each=True),
-    shape("cman_tool nodes", _CMAN_COLUMNS, _cman_nodes, each=True),
-    shape("crm_mon -X", _XML, _pacemaker_xml, each=True),
-    shape("crm_mon", _PACEMAKER, _pacemaker, each=True),
+FORMATS = (
+    define_format("corosync-quorumtool", rf"{_TITLE}|{_COLUMNS.pattern}", _quorum, each=True),
+    define_format("corosync-cfgtool -s", _LINKS, _links, each=True),
+    define_format("corosync-cmapctl", _KEY.pattern, _keys),
+    define_format("cman_tool status", _CMAN, _cman, each=True),
+    define_format("cman_tool nodes", _CMAN_COLUMNS, _cman_nodes, each=True),
+    define_format("crm_mon -X", _XML, _pacemaker_xml, each=True),
+    define_format("crm_mon", _PACEMAKER, _pacemaker, each=True),
 )

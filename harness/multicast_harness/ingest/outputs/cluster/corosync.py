@@ -11,7 +11,7 @@ import re
 from multicast_harness.diagnostics.diagnosis.facts import Totem, TotemLogged, TotemSettings
 from multicast_harness.ingest.outputs.base._log_lines import is_routine, repetitions
 from multicast_harness.ingest.outputs.base._symptoms import UNKNOWN_MESSAGE
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _EVENTS = (
@@ -92,7 +92,7 @@ class _Peers:
             self.unreachable.pop(node, None)
 
 
-def _log(sheet: Sheet) -> None:
+def _log(sheet: ParseContext) -> None:
     first: dict[Totem, Line] = {}
     times: dict[Totem, int] = {}
     known = re.compile(_LOGGED)
@@ -123,7 +123,7 @@ def _log(sheet: Sheet) -> None:
         )
 
 
-def _report(sheet: Sheet, unexplained: list[Line], peers: _Peers, *, has_departures: bool) -> None:
+def _report(sheet: ParseContext, unexplained: list[Line], peers: _Peers, *, has_departures: bool) -> None:
     for line in unexplained:
         # "Sync left" only repeats the membership message.
         if not has_departures or _LEFT.search(line.text) is None:
@@ -132,4 +132,4 @@ def _report(sheet: Sheet, unexplained: list[Line], peers: _Peers, *, has_departu
         sheet.report(line, f"the log does not show that a link to node {node} came up")
 
 
-SHAPES = (shape("log of corosync", _LOGGED, _log, holds=_IN_A_LOG),)
+FORMATS = (define_format("log of corosync", _LOGGED, _log, holds=_IN_A_LOG),)

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from ipaddress import ip_address
 
 from multicast_harness.diagnostics.diagnosis.facts import Family, Filtered, HostFilter
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _PACKET = re.compile(
@@ -44,7 +44,7 @@ class _LoggedPackets:
     count: int = 0
 
 
-def _log(sheet: Sheet) -> None:
+def _log(sheet: ParseContext) -> None:
     seen: dict[tuple[Family, Filtered, str, str], _LoggedPackets] = {}
     for line in sheet.block.lines:
         match = _PACKET.match(line.text)
@@ -102,4 +102,6 @@ def _prefix(before: str) -> tuple[str, str]:
     return journal["host"] or "", _UPTIME.sub("", before[journal.end() :]).strip()
 
 
-SHAPES = (shape("log of a firewall", r"\bIN=\S* .*\bSRC=\S+ DST=\S+ .*\bPROTO=\w+", _log, holds=("IN=",)),)
+FORMATS = (
+    define_format("log of a firewall", r"\bIN=\S* .*\bSRC=\S+ DST=\S+ .*\bPROTO=\w+", _log, holds=("IN=",)),
+)

@@ -14,14 +14,14 @@ from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, summar
 
 from multicast_harness.diagnostics.diagnosis._gaps import GapKind
 from multicast_harness.diagnostics.diagnosis.facts import Family, Filtered, HostFilter, Origin
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 from multicast_harness.ingest.outputs.firewall import iptables_listing
-from multicast_harness.ingest.outputs.firewall.iptables_listing import Written
+from multicast_harness.ingest.outputs.firewall.iptables_listing import RuleLine
 from multicast_harness.net.protocols.firewall.outcomes import (
     PacketOutcome,
     TooManyRulesError,
-    named_origins,
+    matched_interfaces_and_sources,
     outcome,
 )
 from multicast_harness.net.protocols.firewall.packet import Direction, Packet
@@ -97,17 +97,17 @@ class _PacketOrigin:
     source: IPv4Address | IPv6Address
 
 
-def _iptables(sheet: Sheet) -> None:
-    written = [Written(text=line.text, line=line) for line in sheet.block.lines if _SAVED.match(line.text)]
+def _iptables(sheet: ParseContext) -> None:
+    written = [RuleLine(text=line.text, line=line) for line in sheet.block.lines if _SAVED.match(line.text)]
     _evaluate_iptables(sheet, written)
 
 
-def _listed(sheet: Sheet) -> None:
-    written, hides = iptables_listing.rules(sheet.block.lines, sheet.block.command)
+def _listed(sheet: ParseContext) -> None:
+    written, hides = iptables_listing.convert_listing(sheet.block.lines, sheet.block.command)
     _evaluate_iptables(sheet, written, doubt=_NO_INTERFACES if hides else "")
 
 
-def _evaluate_iptables(sheet: Sheet, written: Sequence[Written], doubt: str = "") -> None:
+def _evaluate_iptables(sheet: ParseContext, written: Sequence[RuleLine], doubt: str = "") -> None:
     texts = [rule.text for rule in written]
     is_ipv6 = "ip6tables" in sheet.block.command or any(map(_OF_IPV6.search, texts))
     tool, family = ("ip6tables", Family.MLD) if is_ipv6 else ("iptables", Family.IGMP)
@@ -116,7 +116,7 @@ def _evaluate_iptables(sheet: Sheet, written: Sequence[Written], doubt: str = ""
         sheet.report(forward.line, _FORWARDED, GapKind.IF_BRIDGED)
 
 
-def _nft(sheet: Sheet) -> None:
+def _nft(sheet: ParseContext) -> None:
     depth = 0
     taken: list[Line] = []
     for line in sheet.block.lines:
@@ -132,11 +132,11 @@ def _nft(sheet: Sheet) -> None:
     families = (Family.IGMP, Family.MLD) if re.search(r"^table inet ", text, re.MULTILINE) else (Family.IGMP,)
     if not re.search(r"^table (?:inet|ip) ", text, re.MULTILINE):
         families = (Family.MLD,)
-    _evaluate(sheet, [Written(text=line.text, line=line) for line in taken], ruleset, families)
+    _evaluate(sheet, [RuleLine(text=line.text, line=line) for line in taken], ruleset, families)
     _report_other_hooks(sheet, taken)
 
 
-def _report_other_hooks(sheet: Sheet, lines: Sequence[Line]) -> None:
+def _report_other_hooks(sheet: ParseContext, lines: Sequence[Line]) -> None:
     """Report the nftables rules that drop packets in hooks that are not evaluated."""
     family = hook = ""
     for line in lines:
@@ -153,7 +153,11 @@ def _report_other_hooks(sheet: Sheet, lines: Sequence[Line]) -> None:
 
 
 def _evaluate(
-    sheet: Sheet, written: Sequence[Written], ruleset: Ruleset, families: Iterable[Family], doubt: str = ""
+    sheet: ParseContext,
+    written: Sequence[RuleLine],
+    ruleset: Ruleset,
+    families: Iterable[Family],
+    doubt: str = "",
 ) -> None:
     for written_rule in written:
         sheet.at(written_rule.line)
@@ -182,9 +186,11 @@ def _evaluate(
                 sheet.report(rule.line, _UNEVALUATED)
 
 
-def _evaluate_outgoing(sheet: Sheet, written: Sequence[Written], ruleset: Ruleset, family: Family) -> None:
+def _evaluate_outgoing(
+    sheet: ParseContext, written: Sequence[RuleLine], ruleset: Ruleset, family: Family
+) -> None:
     """Add facts for traffic that is blocked on every outgoing interface, whichever the cluster uses."""
-    named, _ = named_origins(ruleset, 4 if family is Family.IGMP else 6, Direction.OUT)
+    named, _ = matched_interfaces_and_sources(ruleset, 4 if family is Family.IGMP else 6, Direction.OUT)
     interfaces = ["other0", *(name.replace("*", "0") for name in named if name not in {"", "lo", "*"})]
     for packet, traffic in _SENT[family]:
         try:
@@ -212,8 +218,8 @@ def _outcome(ruleset: Ruleset, packet: Packet, place: _PacketOrigin) -> PacketOu
 
 
 def _filter(
-    sheet: Sheet,
-    written: Sequence[Written],
+    sheet: ParseContext,
+    written: Sequence[RuleLine],
     found: Sequence[tuple[_PacketOrigin, PacketOutcome]],
     dropped: tuple[Family, Filtered],
     doubt: str,
@@ -251,7 +257,7 @@ def _simplify_origins(origins: tuple[Origin, ...]) -> tuple[Origin, ...]:
 
 
 def _packet_origins(ruleset: Ruleset, version: int) -> list[_PacketOrigin]:
-    interfaces, ranges = named_origins(ruleset, version)
+    interfaces, ranges = matched_interfaces_and_sources(ruleset, version)
     names = ["", *(name for name in interfaces if name not in {"", "lo", "*"})][: _MAX_ORIGINS + 1]
     networks = list(dict.fromkeys(_networks(ranges, version)))[:_MAX_ORIGINS]
     sources = [
@@ -303,7 +309,7 @@ def _address_inside(network: Network, others: Sequence[Network]) -> IPv4Address 
     )
 
 
-def _line_of(words: str, written: Sequence[Written], chain: str = "INPUT") -> Line:
+def _line_of(words: str, written: Sequence[RuleLine], chain: str = "INPUT") -> Line:
     """Return the line of the deciding rule or, failing that, of the chain's policy."""
     own = (rule.line for rule in written if rule.text.strip() and rule.text.strip() in words)
     policy = (
@@ -312,13 +318,13 @@ def _line_of(words: str, written: Sequence[Written], chain: str = "INPUT") -> Li
     return next(own, None) or next(policy, written[0].line)
 
 
-SHAPES = (
-    shape(
+FORMATS = (
+    define_format(
         "iptables",
         r"^\*(?:filter|mangle|raw|nat|security)$|^(?:\[\d+:\d+\] )?-[PAN] \S+|^:[A-Z]+ (?:ACCEPT|DROP) \["
         r"|^# Generated by ip6?tables-",
         _iptables,
     ),
-    shape("iptables -L", iptables_listing.BEGINS, _listed),
-    shape("nft list ruleset", r"^table (?:ip6?|inet) \S+ \{", _nft),
+    define_format("iptables -L", iptables_listing.LISTING_START, _listed),
+    define_format("nft list ruleset", r"^table (?:ip6?|inet) \S+ \{", _nft),
 )

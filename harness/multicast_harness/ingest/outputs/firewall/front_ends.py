@@ -11,7 +11,7 @@ from collections.abc import Iterable, Mapping
 from ipaddress import ip_network
 
 from multicast_harness.diagnostics.diagnosis.facts import Filtered, HostFilter, Origin
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _TOTEM_PORT = 5405
@@ -21,7 +21,7 @@ _ENTRY = re.compile(r"^  (?P<key>[a-z-]+(?: [a-z]+)?): ?(?P<value>.*)$")
 _PORTS = re.compile(r"\b(?P<low>\d{1,5})(?:[-:](?P<high>\d{1,5}))?/udp\b")
 
 
-def _zones(sheet: Sheet) -> None:
+def _zones(sheet: ParseContext) -> None:
     """Parse each zone's name and the entries below it. Rich rules continue on separate lines."""
     zones: list[tuple[str, Line, dict[str, str]]] = []
     key = ""
@@ -93,7 +93,7 @@ _ROW = re.compile(
 )
 
 
-def _ufw(sheet: Sheet) -> None:
+def _ufw(sheet: ParseContext) -> None:
     """Parse the rule table. Packets that match no rule get the default policy."""
     first, policy = sheet.block.lines[0], "deny"
     rows: list[re.Match[str]] = []
@@ -140,7 +140,7 @@ def _network(text: str) -> str:
         return ""
 
 
-SHAPES = (
-    shape("firewall-cmd --list-all", r"^[\w-]+ \((?:default|active|, )+\)$|^  target: \S+$", _zones),
-    shape("ufw status", _UFW, _ufw),
+FORMATS = (
+    define_format("firewall-cmd --list-all", r"^[\w-]+ \((?:default|active|, )+\)$|^  target: \S+$", _zones),
+    define_format("ufw status", _UFW, _ufw),
 )

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 
 from multicast_harness.ingest.outputs.base.text import Line
 
-BEGINS = r"^Chain [\w.+-]+ \((?:policy [A-Z]+|\d+ references)"
+LISTING_START = r"^Chain [\w.+-]+ \((?:policy [A-Z]+|\d+ references)"
 
 _CHAIN = re.compile(r"^Chain (?P<name>\S+) \((?:policy (?P<policy>[A-Z]+)|\d+ references)")
 _TITLE = re.compile(r"^ *(?P<num>num +)?(?P<counters>pkts +bytes +)?target +prot ")
@@ -51,31 +51,31 @@ _HIDDEN = "-m interface-not-shown"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Written:
+class RuleLine:
     """A rule in ``iptables -S`` syntax, and the input line it came from."""
 
     text: str
     line: Line
 
 
-def rules(lines: Sequence[Line], command: str) -> tuple[list[Written], bool]:
+def convert_listing(lines: Sequence[Line], command: str) -> tuple[list[RuleLine], bool]:
     """Return the rules of a listing, and whether it may hide a relevant interface condition."""
-    written: list[Written] = []
+    written: list[RuleLine] = []
     table = re.search(r"(?:-t|--table) ?(\w+)", command)
     if table and lines:
-        written.append(Written(text=f"*{table[1]}", line=lines[0]))
+        written.append(RuleLine(text=f"*{table[1]}", line=lines[0]))
     chain, counts, hides = "", 0, False
     for line in lines:
         if begun := _CHAIN.match(line.text):
             chain, policy = begun["name"], begun["policy"]
-            written.append(Written(text=f"-P {chain} {policy}" if policy else f"-N {chain}", line=line))
+            written.append(RuleLine(text=f"-P {chain} {policy}" if policy else f"-N {chain}", line=line))
         elif title := _TITLE.match(line.text):
             counts = (title["num"] is not None) + 2 * (title["counters"] is not None)
-            written.append(Written(text="#", line=line))
+            written.append(RuleLine(text="#", line=line))
         elif chain and (rule := _RULE.match(_strip_counters(line.text, counts))):
             text = _rule(rule, shows_interfaces=counts > 1)
             hides |= _HIDDEN in text
-            written.append(Written(text=f"-A {chain} {text}".rstrip(), line=line))
+            written.append(RuleLine(text=f"-A {chain} {text}".rstrip(), line=line))
     return written, hides
 
 

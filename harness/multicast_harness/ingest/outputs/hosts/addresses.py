@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from ipaddress import ip_interface
 
 from multicast_harness.diagnostics.diagnosis.facts import HostAddress
-from multicast_harness.ingest.outputs.base.output_format import Shape, Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import OutputFormat, ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _INET = re.compile(r"\binet6? (?P<address>[0-9a-fA-F.:]+/\d{1,3})\b")
@@ -42,13 +42,13 @@ def _is_relevant(address: str) -> bool:
     return not (known.is_loopback or known.is_link_local or known.is_multicast)
 
 
-def _add(sheet: Sheet, line: Line, address: str, interface: str) -> None:
+def _add(sheet: ParseContext, line: Line, address: str, interface: str) -> None:
     at = sheet.at(line)
     if _is_relevant(address):
         sheet.facts.append(HostAddress(where=sheet.block.host, at=at, address=address, interface=interface))
 
 
-def _brief(sheet: Sheet) -> None:
+def _brief(sheet: ParseContext) -> None:
     for line in sheet.block.lines:
         if match := _BRIEF.match(line.text):
             sheet.at(line)
@@ -56,7 +56,7 @@ def _brief(sheet: Sheet) -> None:
                 _add(sheet, line, address, match["name"])
 
 
-def _routes(sheet: Sheet) -> None:
+def _routes(sheet: ParseContext) -> None:
     for line in sheet.block.lines:
         if match := _ROUTE.match(line.text):
             prefix = match["network"].partition("/")[2]
@@ -65,7 +65,7 @@ def _routes(sheet: Sheet) -> None:
             sheet.at(line)
 
 
-def _ifconfig(sheet: Sheet) -> None:
+def _ifconfig(sheet: ParseContext) -> None:
     name = ""
     for line in sheet.block.lines:
         if begun := _IFCONFIG.match(line.text):
@@ -77,12 +77,12 @@ def _ifconfig(sheet: Sheet) -> None:
             sheet.at(line)
 
 
-SHAPES: tuple[Shape, ...] = (
-    shape("ip -br address", _BRIEF.pattern, _brief),
-    shape(
+FORMATS: tuple[OutputFormat, ...] = (
+    define_format("ip -br address", _BRIEF.pattern, _brief),
+    define_format(
         "ip route",
         r"^default via \S+ dev |^[0-9a-fA-F.:]+/\d{1,3} .*\bdev \S+ .*\b(?:proto|scope|src) ",
         _routes,
     ),
-    shape("ifconfig", _IFCONFIG.pattern, _ifconfig),
+    define_format("ifconfig", _IFCONFIG.pattern, _ifconfig),
 )

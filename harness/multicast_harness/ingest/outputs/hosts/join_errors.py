@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 
 from multicast_harness.diagnostics.diagnosis.facts import JoinRefused
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _ERROR = "No buffer space available"
@@ -20,7 +20,7 @@ _GROUP = re.compile(
 )
 
 
-def _log(sheet: Sheet) -> None:
+def _log(sheet: ParseContext) -> None:
     """Add one fact per group. Lines that name no group are counted together."""
     found: dict[tuple[str, str], list[Line]] = {}
     for line in sheet.block.lines:
@@ -41,4 +41,4 @@ def _log(sheet: Sheet) -> None:
         )
 
 
-SHAPES = (shape("log of a program that joins groups", _REFUSED.pattern, _log, holds=(_ERROR,)),)
+FORMATS = (define_format("log of a program that joins groups", _REFUSED.pattern, _log, holds=(_ERROR,)),)

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 
 from multicast_harness.diagnostics.diagnosis.facts import Family, KernelSetting, ReversePathDrops, Snooping
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _SETTING = re.compile(
@@ -26,7 +26,7 @@ _BRIDGE = re.compile(
 )
 
 
-def _bridges(sheet: Sheet) -> None:
+def _bridges(sheet: ParseContext) -> None:
     """Parse the sysfs files of bridges. Snooping counts as enabled unless it is shown as disabled."""
     bridges: dict[str, tuple[Line, dict[str, str]]] = {}
     for line in sheet.block.lines:
@@ -49,7 +49,7 @@ def _bridges(sheet: Sheet) -> None:
             )
 
 
-def _settings(sheet: Sheet) -> None:
+def _settings(sheet: ParseContext) -> None:
     for line in sheet.block.lines:
         match = _SETTING.match(line.text)
         if match is None:
@@ -74,7 +74,7 @@ def _settings(sheet: Sheet) -> None:
 _DROPS = re.compile(r"^\s*(?:TcpExt)?IPReversePathFilter:?\s+(?P<packets>\d{1,18})\b")
 
 
-def _counters(sheet: Sheet) -> None:
+def _counters(sheet: ParseContext) -> None:
     """Parse the kernel counter of packets dropped by the reverse path filter."""
     for line in sheet.block.lines:
         if match := _DROPS.match(line.text):
@@ -87,8 +87,8 @@ def _counters(sheet: Sheet) -> None:
 
 _TITLE = "#kernel"
 """The first line of ``nstat`` output."""
-SHAPES = (
-    shape("sysctl", _SETTING.pattern, _settings),
-    shape("nstat, netstat -s", rf"^{_TITLE}$|{_DROPS.pattern}", _counters),
-    shape("/sys/class/net/.../bridge", _BRIDGE.pattern, _bridges),
+FORMATS = (
+    define_format("sysctl", _SETTING.pattern, _settings),
+    define_format("nstat, netstat -s", rf"^{_TITLE}$|{_DROPS.pattern}", _counters),
+    define_format("/sys/class/net/.../bridge", _BRIDGE.pattern, _bridges),
 )

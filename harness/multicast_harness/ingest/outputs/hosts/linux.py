@@ -21,7 +21,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     TableOverflow,
     TunnelGroup,
 )
-from multicast_harness.ingest.outputs.base.output_format import Shape, Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import OutputFormat, ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 from multicast_harness.ingest.outputs.hosts.addresses import addresses_in
 
@@ -48,7 +48,7 @@ _FULL = re.compile(
 )
 
 
-def _mdb(sheet: Sheet) -> None:
+def _mdb(sheet: ParseContext) -> None:
     ports: dict[tuple[str, str, str, str], tuple[list[str], Place]] = {}
     routers: dict[str, tuple[list[str], Place]] = {}
     for line in sheet.block.lines:
@@ -64,7 +64,7 @@ def _mdb(sheet: Sheet) -> None:
 
 
 def _add_tables(
-    sheet: Sheet,
+    sheet: ParseContext,
     ports: Mapping[tuple[str, str, str, str], tuple[list[str], Place]],
     routers: Mapping[str, tuple[list[str], Place]],
 ) -> None:
@@ -83,11 +83,11 @@ def _add_tables(
         sheet.facts.append(RouterPorts(where=_named(sheet, dev), at=at, ports=tuple(dict.fromkeys(names))))
 
 
-def _named(sheet: Sheet, dev: str) -> str:
+def _named(sheet: ParseContext, dev: str) -> str:
     return f"{dev} of {sheet.block.host}" if sheet.block.host else dev
 
 
-def _links(sheet: Sheet) -> None:
+def _links(sheet: ParseContext) -> None:
     """Parse each interface with its continuation lines, including lines wrapped by a mail client."""
     begun: list[tuple[str, Line, list[str]]] = []
     for line in sheet.block.lines:
@@ -118,7 +118,7 @@ def _links(sheet: Sheet) -> None:
 
 
 def _add_link(
-    sheet: Sheet, name: str, at: Place, settings: Mapping[str, int], *, mtu: int | None, bridge: str
+    sheet: ParseContext, name: str, at: Place, settings: Mapping[str, int], *, mtu: int | None, bridge: str
 ) -> None:
     where = sheet.block.host
     if mtu is not None:
@@ -126,11 +126,13 @@ def _add_link(
     _add_snooping(sheet, name, at, settings)
 
 
-def _add_tunnel(sheet: Sheet, name: str, at: Place, group: str, via: str) -> None:
+def _add_tunnel(sheet: ParseContext, name: str, at: Place, group: str, via: str) -> None:
     sheet.facts.append(TunnelGroup(where=sheet.block.host, at=at, group=group, interface=name, via=via))
 
 
-def _add_snooping(sheet: Sheet, name: str, at: Place, settings: Mapping[str, int], vlan: str = "") -> None:
+def _add_snooping(
+    sheet: ParseContext, name: str, at: Place, settings: Mapping[str, int], vlan: str = ""
+) -> None:
     if "mcast_snooping" not in settings:
         return
     for family in Family:
@@ -163,7 +165,7 @@ _VLANS = r"^port\s+vlan-id\s*$"
 _VLAN = re.compile(r"^(?P<name>\S+)?\s+(?P<vlan>\d{1,4})(?:-\d{1,4})?(?: (?:PVID|Egress|Untagged))*$")
 
 
-def _vlans(sheet: Sheet) -> None:
+def _vlans(sheet: ParseContext) -> None:
     """Parse ``bridge vlan global show``, which lists the snooping settings of each VLAN of a bridge."""
     found: dict[tuple[str, str], tuple[Line, dict[str, int]]] = {}
     settings: dict[str, int] = {}
@@ -182,7 +184,7 @@ def _vlans(sheet: Sheet) -> None:
         _add_snooping(sheet, bridge, sheet.at(line), known, vlan=vlan_id)
 
 
-def _log(sheet: Sheet) -> None:
+def _log(sheet: ParseContext) -> None:
     for line in sheet.block.lines:
         if match := _FULL.search(line.text):
             sheet.facts.append(
@@ -195,7 +197,7 @@ def _log(sheet: Sheet) -> None:
             )
 
 
-def read_json(sheet: Sheet) -> bool:
+def read_json(sheet: ParseContext) -> bool:
     """Parse the JSON output of ``bridge -j mdb`` or ``ip -j link``. Return False if it is neither."""
     try:
         data = json.loads("\n".join(line.text for line in sheet.block.lines))
@@ -217,7 +219,7 @@ def read_json(sheet: Sheet) -> bool:
     return known
 
 
-def _json_mdb(sheet: Sheet, entry: Mapping[str, object]) -> None:
+def _json_mdb(sheet: ParseContext, entry: Mapping[str, object]) -> None:
     at = sheet.at(sheet.block.lines[0])
     ports: dict[tuple[str, str, str, str], tuple[list[str], Place]] = {}
     for record in _objects(entry.get("mdb")):
@@ -230,14 +232,14 @@ def _json_mdb(sheet: Sheet, entry: Mapping[str, object]) -> None:
     _add_tables(sheet, ports, routers)
 
 
-def _json_vlans(sheet: Sheet, name: str, vlans: object) -> None:
+def _json_vlans(sheet: ParseContext, name: str, vlans: object) -> None:
     """Parse the per-VLAN settings of ``bridge -j vlan global``."""
     for record in _objects(vlans):
         settings = {str(key): value for key, value in record.items() if isinstance(value, int)}
         _add_snooping(sheet, name, sheet.at(sheet.block.lines[0]), settings, vlan=_text(record, "vlan"))
 
 
-def _json_link(sheet: Sheet, entry: Mapping[str, object]) -> None:
+def _json_link(sheet: ParseContext, entry: Mapping[str, object]) -> None:
     info = entry.get("linkinfo")
     info = info if isinstance(info, dict) else {}
     data = info.get("info_data")
@@ -279,9 +281,9 @@ def _text(entry: Mapping[str, object], key: str) -> str:
     return value if isinstance(value, str) else str(value) if isinstance(value, int) else ""
 
 
-SHAPES: tuple[Shape, ...] = (
-    shape("bridge mdb show", r"^\s*(?:\d+:\s+)?dev \S+ port \S+ grp |^\s*router ports on \S+:", _mdb),
-    shape("ip link", r"^\d+: [^\s:]+: <[A-Z0-9_,-]*> ", _links),
-    shape("bridge vlan", _VLANS, _vlans),
-    shape("kernel log of a bridge", _FULL.pattern, _log, holds=("Multicast hash",)),
+FORMATS: tuple[OutputFormat, ...] = (
+    define_format("bridge mdb show", r"^\s*(?:\d+:\s+)?dev \S+ port \S+ grp |^\s*router ports on \S+:", _mdb),
+    define_format("ip link", r"^\d+: [^\s:]+: <[A-Z0-9_,-]*> ", _links),
+    define_format("bridge vlan", _VLANS, _vlans),
+    define_format("kernel log of a bridge", _FULL.pattern, _log, holds=("Multicast hash",)),
 )

@@ -10,7 +10,7 @@ import re
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, ip_address
 
 from multicast_harness.diagnostics.diagnosis.facts import GroupJoined
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _LINK = IPv4Network("224.0.0.0/24")
@@ -23,7 +23,7 @@ _MADDR_GROUP = re.compile(r"^\s*(?:inet6?|link)\s+(?P<group>\S+)(?: users \d+)?(
 _NETSTAT = re.compile(r"^(?P<name>\S+)\s+\d+\s+(?P<group>[0-9a-fA-F.:]+)$")
 
 
-def _add(sheet: Sheet, line: Line, interface: str, group: str) -> None:
+def _add(sheet: ParseContext, line: Line, interface: str, group: str) -> None:
     at = sheet.at(line)
     try:
         address = ip_address(group)
@@ -36,7 +36,7 @@ def _add(sheet: Sheet, line: Line, interface: str, group: str) -> None:
         )
 
 
-def _igmp(sheet: Sheet) -> None:
+def _igmp(sheet: ParseContext) -> None:
     interface = ""
     for line in sheet.block.lines:
         if device := _DEVICE.match(line.text):
@@ -49,13 +49,13 @@ def _igmp(sheet: Sheet) -> None:
             sheet.at(line)
 
 
-def _igmp6(sheet: Sheet) -> None:
+def _igmp6(sheet: ParseContext) -> None:
     for line in sheet.block.lines:
         if match := _IGMP6.match(line.text):
             _add(sheet, line, match["name"], str(IPv6Address(int(match["group"], 16))))
 
 
-def _maddr(sheet: Sheet) -> None:
+def _maddr(sheet: ParseContext) -> None:
     interface = ""
     for line in sheet.block.lines:
         if device := _MADDR.match(line.text):
@@ -65,7 +65,7 @@ def _maddr(sheet: Sheet) -> None:
             _add(sheet, line, interface, match["group"])
 
 
-def _netstat(sheet: Sheet) -> None:
+def _netstat(sheet: ParseContext) -> None:
     for line in sheet.block.lines:
         if match := _NETSTAT.match(line.text):
             _add(sheet, line, match["name"], match["group"])
@@ -73,9 +73,9 @@ def _netstat(sheet: Sheet) -> None:
             sheet.at(line)
 
 
-SHAPES = (
-    shape("/proc/net/igmp", _IGMP_TITLE, _igmp),
-    shape("/proc/net/igmp6", _IGMP6.pattern, _igmp6),
-    shape("ip maddr", _MADDR.pattern, _maddr),
-    shape("netstat -g", r"^IPv6/IPv4 Group Memberships$|^Interface +RefCnt Group$", _netstat),
+FORMATS = (
+    define_format("/proc/net/igmp", _IGMP_TITLE, _igmp),
+    define_format("/proc/net/igmp6", _IGMP6.pattern, _igmp6),
+    define_format("ip maddr", _MADDR.pattern, _maddr),
+    define_format("netstat -g", r"^IPv6/IPv4 Group Memberships$|^Interface +RefCnt Group$", _netstat),
 )

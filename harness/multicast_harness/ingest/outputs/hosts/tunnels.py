@@ -10,7 +10,7 @@ import re
 from ipaddress import ip_address
 
 from multicast_harness.diagnostics.diagnosis.facts import TunnelGroup
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 
 _ENTRY = re.compile(
     r"^(?P<mac>[0-9a-f]{2}(?::[0-9a-f]{2}){5}) (?:dev (?P<dev>\S+) ?)?(?:.*?\bdst (?P<dst>[0-9a-fA-F.:]+))?"
@@ -19,7 +19,7 @@ _ENTRY = re.compile(
 _COMMAND = re.compile(r"\bdev (\S+)")
 
 
-def _fdb(sheet: Sheet) -> None:
+def _fdb(sheet: ParseContext) -> None:
     named = _COMMAND.search(sheet.block.command)
     for line in sheet.block.lines:
         match = _ENTRY.match(line.text)
@@ -45,8 +45,8 @@ def _is_group(text: str) -> bool:
         return False
 
 
-SHAPES = (
-    shape(
+FORMATS = (
+    define_format(
         "bridge fdb",
         r"^[0-9a-f]{2}(?::[0-9a-f]{2}){5} (?:dev|dst|master|vlan) \S+|^[0-9a-f]{2}(?::[0-9a-f]{2}){5} self\b",
         _fdb,

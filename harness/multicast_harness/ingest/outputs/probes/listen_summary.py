@@ -17,7 +17,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     NoQuerier,
     QuerierSeen,
 )
-from multicast_harness.ingest.outputs.base.output_format import Sheet, number, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format, parse_float
 from multicast_harness.ingest.outputs.base.text import Line
 
 _QUERY_INTERVAL_S = 125.0
@@ -46,7 +46,7 @@ _LOSER = re.compile(r"^ {4}(?P<address>\S+) sent (?P<more>\d{1,9}) more queries 
 _TITLE = re.compile(r"^\S+: listened for [\d.]+ s$")
 
 
-def _summary(sheet: Sheet) -> None:
+def _summary(sheet: ParseContext) -> None:
     where = part = ""
     for line in sheet.block.lines:
         if _PART.match(line.text):
@@ -70,7 +70,7 @@ def _summary(sheet: Sheet) -> None:
             where = line.text.partition(":")[0]
             sheet.at(line)
         elif match := _NOBODY.match(line.text):
-            at, for_s = sheet.at(line), number(match["for"]) or 0.0
+            at, for_s = sheet.at(line), parse_float(match["for"]) or 0.0
             if for_s >= _QUERY_INTERVAL_S:
                 sheet.facts.append(
                     NoQuerier(
@@ -91,19 +91,19 @@ def _summary(sheet: Sheet) -> None:
                     vlan=match["vlan"] or "",
                     version=int(match["version"]),
                     own=match["here"] is not None,
-                    interval_s=number(match["every"]),
+                    interval_s=parse_float(match["every"]),
                 )
             )
 
 
-def _note_loser(sheet: Sheet, address: str, more: int) -> None:
+def _note_loser(sheet: ParseContext, address: str, more: int) -> None:
     """Record that a previously parsed querier kept querying after losing the election."""
     for index, fact in enumerate(sheet.facts):
         if isinstance(fact, QuerierSeen) and fact.address == address:
             sheet.facts[index] = replace(fact, after_losing=more)
 
 
-def _stream(sheet: Sheet, line: Line, interface: str, *, flooded: bool) -> None:
+def _stream(sheet: ParseContext, line: Line, interface: str, *, flooded: bool) -> None:
     """Parse a data line for a joined or flooded group."""
     match = _STREAM.match(line.text)
     if match is None:
@@ -132,12 +132,12 @@ def _stream(sheet: Sheet, line: Line, interface: str, *, flooded: bool) -> None:
     )
 
 
-def _at(sheet: Sheet, interface: str) -> str:
+def _at(sheet: ParseContext, interface: str) -> str:
     return " of ".join(name for name in (interface, sheet.block.host) if name)
 
 
-SHAPES = (
-    shape(
+FORMATS = (
+    define_format(
         "mcast listen",
         r"^\S+: listened for [\d.]+ s$|^(?:IGMP|MLD)(?: in VLAN [\d.]+)?: (?:no )?querier ",
         _summary,

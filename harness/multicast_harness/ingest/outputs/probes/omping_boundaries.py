@@ -29,7 +29,7 @@ class _PeerLine:
     first: bool
 
 
-def beginnings(lines: Sequence[Line], asked: int) -> frozenset[int]:
+def find_output_starts(lines: Sequence[Line], asked: int) -> frozenset[int]:
     """Return the line numbers at which a new output begins.
 
     ``asked`` is the number of peers per output, or 0 if unknown.

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from multicast_harness.diagnostics.diagnosis.facts import Pinged
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _BEGINS = r"^PING (?P<peer>[^\s(]+) ?\(\S+\) .*?\d+\((?P<size>\d{1,6})\) bytes of data"
@@ -13,7 +13,7 @@ _COUNTS = re.compile(r"^(?P<sent>\d{1,9}) packets transmitted, (?P<received>\d{1
 _BETWEEN = re.compile(r"^(?:\d+ bytes from |From |ping: |--- |rtt |\^C|pipe )", re.IGNORECASE)
 
 
-def _pings(sheet: Sheet) -> None:
+def _pings(sheet: ParseContext) -> None:
     """Parse one or more consecutive runs, each ending with its statistics."""
     begun: tuple[Line, str, int] | None = None
     for line in sheet.block.lines:
@@ -36,4 +36,4 @@ def _pings(sheet: Sheet) -> None:
         sheet.at(line)
 
 
-SHAPES = (shape("ping", _BEGINS, _pings),)
+FORMATS = (define_format("ping", _BEGINS, _pings),)

@@ -17,14 +17,14 @@ _MS = 1000.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Waiting:
+class WaitingForPeer:
     """omping has started waiting for this peer."""
 
     peer: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Joined:
+class JoinEvent:
     """A group was joined. ``source`` is None for any source, and ``peer`` is empty if none is printed."""
 
     group: str
@@ -33,7 +33,7 @@ class Joined:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Pinging:
+class PingStarted:
     """The start of an ssmping or asmping run, with the peer and the local address."""
 
     peer: str
@@ -41,7 +41,7 @@ class Pinging:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AnswerRead:
+class ParsedReply:
     """A reply, with its UDP payload ``size`` in bytes and round-trip ``time_s``. None means not printed."""
 
     peer: str
@@ -54,7 +54,7 @@ class AnswerRead:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class FiguresRead:
+class ParsedStatistics:
     """A tool's final unicast or multicast statistics for one peer.
 
     ``first`` is the sequence number of the first reply, if printed. ``lasted_s`` is the duration that ssmping
@@ -75,14 +75,14 @@ class FiguresRead:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class NeverAnswered:
+class NoResponse:
     """omping never received a response from this peer."""
 
     peer: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class StoppedWith:
+class PeerStopped:
     """omping stopped sending requests to this peer. ``reason`` is its message."""
 
     peer: str
@@ -90,7 +90,7 @@ class StoppedWith:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Received:
+class McFirstStatistics:
     """The final statistics of mcfirst: the bytes and datagrams received, and the duration."""
 
     size: int
@@ -98,7 +98,16 @@ class Received:
     lasted_s: float
 
 
-ProbeEvent = Waiting | Joined | Pinging | AnswerRead | FiguresRead | NeverAnswered | StoppedWith | Received
+ProbeEvent = (
+    WaitingForPeer
+    | JoinEvent
+    | PingStarted
+    | ParsedReply
+    | ParsedStatistics
+    | NoResponse
+    | PeerStopped
+    | McFirstStatistics
+)
 
 _OMPING = re.compile(r"^\s*(?P<peer>\S+)\s+: (?P<rest>.*\S)\s*$")
 _O_JOINED = re.compile(r"^joined \(S,G\) = \((?P<source>[^,\s]+), ?(?P<group>[^)\s]+)\), pinging$")
@@ -119,7 +128,7 @@ _O_STOPS = (
 )
 
 
-class OmpingLines:
+class OmpingParser:
     """A stateless parser for omping's lines. An instance can be discarded at any time."""
 
     __slots__ = ()
@@ -140,23 +149,23 @@ class OmpingLines:
 def _omping_event(peer: str, rest: str) -> ProbeEvent | None:
     event: ProbeEvent | None = None
     if rest == "waiting for response msg":
-        event = Waiting(peer=peer)
+        event = WaitingForPeer(peer=peer)
     elif rest == "response message never received":
-        event = NeverAnswered(peer=peer)
+        event = NoResponse(peer=peer)
     elif joined := _O_JOINED.match(rest):
         source = None if joined["source"] == "*" else joined["source"]
-        event = Joined(peer=peer, group=joined["group"], source=source)
+        event = JoinEvent(peer=peer, group=joined["group"], source=source)
     elif answer := _O_ANSWER.match(rest):
         event = _omping_answer(peer, answer)
     elif figures := _O_FIGURES.match(rest):
         event = _omping_figures(peer, figures)
     elif rest.startswith(_O_STOPS):
-        event = StoppedWith(peer=peer, reason=rest)
+        event = PeerStopped(peer=peer, reason=rest)
     return event
 
 
-def _omping_answer(peer: str, match: re.Match[str]) -> AnswerRead:
-    return AnswerRead(
+def _omping_answer(peer: str, match: re.Match[str]) -> ParsedReply:
+    return ParsedReply(
         peer=peer,
         cast=Cast(match["cast"]),
         sequence=int(match["seq"]),
@@ -167,10 +176,10 @@ def _omping_answer(peer: str, match: re.Match[str]) -> AnswerRead:
     )
 
 
-def _omping_figures(peer: str, match: re.Match[str]) -> FiguresRead:
+def _omping_figures(peer: str, match: re.Match[str]) -> ParsedStatistics:
     received = int(match["received"])
     times = _round_trip_times(match["rtt"] or "") if received else (None,) * 4
-    return FiguresRead(
+    return ParsedStatistics(
         peer=peer,
         cast=Cast(match["cast"]),
         sent=int(match["sent"]),
@@ -207,7 +216,7 @@ _M_END = re.compile(
 )
 
 
-class SsmpingLines:
+class SsmpingParser:
     """A parser for ssmping and asmping lines. It combines multi-line statistics into one event."""
 
     __slots__ = ("_cast", "_lasted_s", "_peer", "_pending", "_sent")
@@ -217,7 +226,7 @@ class SsmpingLines:
         self._sent = 0
         self._lasted_s: float | None = None
         self._cast: Cast | None = None
-        self._pending: FiguresRead | None = None
+        self._pending: ParsedStatistics | None = None
 
     def feed(self, line: str) -> tuple[ProbeEvent, ...]:
         """Parse a line and return its events, including any statistics that it completes."""
@@ -235,11 +244,11 @@ class SsmpingLines:
         if joined := _S_JOINED.match(line):
             source = None if joined["source"] == "*" else joined["source"]
             self._peer = source or ""
-            return (Joined(group=joined["group"], source=source),)
+            return (JoinEvent(group=joined["group"], source=source),)
         if pinging := _S_PINGING.match(line):
             # ssmping prints "S" for the source named in the previous line.
             self._peer = self._peer if pinging["peer"] == "S" else pinging["peer"]
-            return (Pinging(peer=self._peer, own=pinging["own"]),)
+            return (PingStarted(peer=self._peer, own=pinging["own"]),)
         if answer := _S_ANSWER.match(line):
             return (_ssmping_answer(answer),)
         return self._statistics(line)
@@ -252,7 +261,7 @@ class SsmpingLines:
         elif cast := _S_CAST.match(line):
             self._cast = Cast(cast["cast"])
         elif self._cast is not None and (match := _S_RECEIVED.match(line)):
-            self._pending = FiguresRead(
+            self._pending = ParsedStatistics(
                 peer=self._peer,
                 cast=self._cast,
                 sent=self._sent,
@@ -265,11 +274,11 @@ class SsmpingLines:
             return self.close() if not self._pending.received else ()
         return ()
 
-    def _completed(self, times: tuple[float | None, ...]) -> FiguresRead:
+    def _completed(self, times: tuple[float | None, ...]) -> ParsedStatistics:
         figures = self._pending
         assert figures is not None
         self._pending = None
-        return FiguresRead(
+        return ParsedStatistics(
             peer=figures.peer,
             cast=figures.cast,
             sent=figures.sent,
@@ -283,8 +292,8 @@ class SsmpingLines:
         )
 
 
-def _ssmping_answer(match: re.Match[str]) -> AnswerRead:
-    return AnswerRead(
+def _ssmping_answer(match: re.Match[str]) -> ParsedReply:
+    return ParsedReply(
         peer=match["peer"],
         cast=Cast(match["cast"]),
         sequence=int(match["seq"]),
@@ -294,7 +303,7 @@ def _ssmping_answer(match: re.Match[str]) -> AnswerRead:
     )
 
 
-class McFirstLines:
+class McFirstParser:
     """A parser for mcfirst's lines. Its datagrams have no sequence numbers, so they are counted from 1."""
 
     __slots__ = ("_count",)
@@ -307,11 +316,11 @@ class McFirstLines:
         if joined := _S_JOINED.match(line):
             self._count = 0
             source = None if joined["source"] == "*" else joined["source"]
-            return (Joined(group=joined["group"], source=source),)
+            return (JoinEvent(group=joined["group"], source=source),)
         if answer := _M_ANSWER.match(line):
             self._count += 1
             return (
-                AnswerRead(
+                ParsedReply(
                     peer=answer["peer"],
                     cast=Cast.MULTICAST,
                     sequence=self._count,
@@ -320,7 +329,7 @@ class McFirstLines:
             )
         if end := _M_END.match(line):
             return (
-                Received(
+                McFirstStatistics(
                     size=int(end["size"]),
                     datagrams=int(end["count"]),
                     lasted_s=_seconds(end["time"], 1) or 0.0,

@@ -20,22 +20,22 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     Place,
     ProbeFigures,
 )
-from multicast_harness.diagnostics.diagnosis.tally import Tally
-from multicast_harness.ingest.outputs.base.output_format import Block, Shape, Sheet, number
+from multicast_harness.diagnostics.diagnosis.tally import SequenceTracker
+from multicast_harness.ingest.outputs.base.output_format import Block, OutputFormat, ParseContext, parse_float
 from multicast_harness.ingest.outputs.base.text import Line
-from multicast_harness.ingest.outputs.probes.omping_boundaries import beginnings
+from multicast_harness.ingest.outputs.probes.omping_boundaries import find_output_starts
 from multicast_harness.ingest.outputs.probes.probe_lines import (
-    AnswerRead,
-    FiguresRead,
-    Joined,
-    McFirstLines,
-    NeverAnswered,
-    OmpingLines,
-    Pinging,
+    JoinEvent,
+    McFirstParser,
+    McFirstStatistics,
+    NoResponse,
+    OmpingParser,
+    ParsedReply,
+    ParsedStatistics,
+    PingStarted,
     ProbeEvent,
-    Received,
-    SsmpingLines,
-    Waiting,
+    SsmpingParser,
+    WaitingForPeer,
 )
 from multicast_harness.net.protocols.probes.program import Cast
 
@@ -62,14 +62,14 @@ _REFUSED = re.compile(r"^recv failed: Connection refused|^errno=111")
 class _Run:
     """One run of a tool that is being parsed."""
 
-    sheet: Sheet
+    sheet: ParseContext
     tool: str
     node: str = ""
     peer: str = ""
     group: str = ""
     source_specific: bool = False
     interval_s: float | None = 1.0
-    tallies: dict[tuple[str, Cast], Tally] = field(default_factory=dict)
+    tallies: dict[tuple[str, Cast], SequenceTracker] = field(default_factory=dict)
     last_line: dict[str, Line] = field(default_factory=dict)
     ended: set[tuple[str, Cast]] = field(default_factory=set)
     begun: bool = False
@@ -80,33 +80,33 @@ class _Run:
         """Process an event parsed from a line."""
         at = self.sheet.at(line)
         match event:
-            case Waiting():
+            case WaitingForPeer():
                 self.begun = True
-            case Joined(group=group, source=source):
+            case JoinEvent(group=group, source=source):
                 self.group, self.source_specific, self.begun = group, source is not None, True
-            case Pinging(peer=peer, own=own):
+            case PingStarted(peer=peer, own=own):
                 self.node, self.peer, self.begun = own, peer, True
                 if self.sheet.block.host not in {"", own}:
                     self.sheet.facts.append(HostAddress(where=self.sheet.block.host, at=at, address=own))
-            case AnswerRead():
+            case ParsedReply():
                 self._answer(event, line)
-            case FiguresRead():
+            case ParsedStatistics():
                 self._figures(event, at)
-            case NeverAnswered(peer=peer):
+            case NoResponse(peer=peer):
                 self.sheet.facts.append(PeerSilent(where=self.node, at=at, peer=peer, tool=self.tool))
-            case Received(datagrams=0, lasted_s=lasted_s):
+            case McFirstStatistics(datagrams=0, lasted_s=lasted_s):
                 lasted = lasted_s or None
                 self.sheet.facts.append(
                     NothingHeard(where=self.node, at=at, group=self.group, lasted_s=lasted)
                 )
 
-    def _answer(self, event: AnswerRead, line: Line) -> None:
-        tally = self.tallies.setdefault((event.peer, event.cast), Tally())
-        tally.answered(event.sequence, duplicate=event.duplicate, size=event.size)
+    def _answer(self, event: ParsedReply, line: Line) -> None:
+        tally = self.tallies.setdefault((event.peer, event.cast), SequenceTracker())
+        tally.record_reply(event.sequence, duplicate=event.duplicate, size=event.size)
         self.last_line[event.peer] = line
         self.sent[event.peer] = max(self.sent.get(event.peer, 0), event.sequence)
 
-    def _figures(self, event: FiguresRead, at: Place) -> None:
+    def _figures(self, event: ParsedStatistics, at: Place) -> None:
         self.ended.add((event.peer, event.cast))
         tally = self.tallies.get((event.peer, event.cast))
         seen = tally is not None and tally.received == event.received and not tally.scattered
@@ -145,7 +145,7 @@ class _Run:
             other = Cast.BROADCAST if Cast.BROADCAST in casts else Cast.MULTICAST
             before = self._skipped(peer)
             for cast in (Cast.UNICAST, other):
-                tally = self.tallies.get((peer, cast), Tally())
+                tally = self.tallies.get((peer, cast), SequenceTracker())
                 skipped, sent = _excerpt_counts(tally, before, self.sent[peer])
                 if (peer, cast) in self.ended or (self.tool == "mcfirst" and cast is Cast.UNICAST):
                     continue
@@ -178,7 +178,7 @@ class _Run:
         return 0 if self.begun or (peer, Cast.UNICAST) in self.ended else min(firsts, default=1) - 1
 
 
-def _excerpt_counts(tally: Tally, before: int, last: int) -> tuple[int, int]:
+def _excerpt_counts(tally: SequenceTracker, before: int, last: int) -> tuple[int, int]:
     """Return the number of requests sent before the excerpt starts, and the number within it.
 
     The input may start or end between the two replies to one request.
@@ -190,16 +190,16 @@ def _excerpt_counts(tally: Tally, before: int, last: int) -> tuple[int, int]:
     return before, last - before
 
 
-def _omping(block: Block, verified: bool) -> tuple[Sheet, ...]:
+def _omping(block: Block, verified: bool) -> tuple[ParseContext, ...]:
     """Parse consecutive omping outputs. A repeated waiting or summary line starts a new output."""
-    reader = OmpingLines()
+    reader = OmpingParser()
     runs: list[_Run] = []
     ending: set[tuple[str, Cast | None]] = set()
-    begin = beginnings(block.lines, max(0, len(arguments(block.command)) - 1))
+    begin = find_output_starts(block.lines, max(0, len(node_arguments(block.command)) - 1))
     for line, event in _events(block.lines, reader.feed):
         mark = _end_mark(event)
         again = line.number in begin or (mark is not None and mark in ending)
-        if not runs or (isinstance(event, Waiting) and ending) or again:
+        if not runs or (isinstance(event, WaitingForPeer) and ending) or again:
             runs.append(_omping_run(block, verified))
             ending = set()
         if mark is not None:
@@ -226,9 +226,9 @@ def _take_rest(lines: Sequence[Line], runs: Sequence[_Run]) -> None:
 
 def _end_mark(event: ProbeEvent) -> tuple[str, Cast | None] | None:
     match event:
-        case FiguresRead(peer=peer, cast=cast):
+        case ParsedStatistics(peer=peer, cast=cast):
             return (peer, cast)
-        case NeverAnswered(peer=peer):
+        case NoResponse(peer=peer):
             return (peer, None)
         case _:
             return None
@@ -236,8 +236,8 @@ def _end_mark(event: ProbeEvent) -> tuple[str, Cast | None] | None:
 
 def _omping_run(block: Block, verified: bool) -> _Run:
     options = _options(block.command)
-    run = _Run(sheet=Sheet(block=block, verified=verified), tool="omping", node=block.host)
-    run.interval_s = number(options.get("-i")) or 1.0
+    run = _Run(sheet=ParseContext(block=block, verified=verified), tool="omping", node=block.host)
+    run.interval_s = parse_float(options.get("-i")) or 1.0
     run.group = options.get("-m", "")
     return run
 
@@ -254,7 +254,7 @@ def _options(command: str) -> dict[str, str]:
     return found
 
 
-def arguments(command: str) -> tuple[str, ...]:
+def node_arguments(command: str) -> tuple[str, ...]:
     """Return the node arguments of an omping command line."""
     words = _tokens(command)
     start = next((at for at, word in enumerate(words) if word.rpartition("/")[2] == "omping"), None)
@@ -276,8 +276,8 @@ def _tokens(command: str) -> list[str]:
         return command.split()
 
 
-def _ssmping(block: Block, verified: bool) -> tuple[Sheet, ...]:
-    reader = SsmpingLines()
+def _ssmping(block: Block, verified: bool) -> tuple[ParseContext, ...]:
+    reader = SsmpingParser()
     runs: list[_Run] = []
     tool = "asmping"
     line = block.lines[0]
@@ -285,8 +285,10 @@ def _ssmping(block: Block, verified: bool) -> tuple[Sheet, ...]:
         if named := re.match(r"^\s*(ssmping|asmping) joined", line.text):
             tool = named[1]
         for event in reader.feed(line.text):
-            if not runs or isinstance(event, Joined):
-                runs.append(_Run(sheet=Sheet(block=block, verified=verified), tool=tool, node=block.host))
+            if not runs or isinstance(event, JoinEvent):
+                runs.append(
+                    _Run(sheet=ParseContext(block=block, verified=verified), tool=tool, node=block.host)
+                )
             runs[-1].take(event, line)
         if runs and _REFUSED.match(line.text):
             _refused(runs[-1], line)
@@ -310,9 +312,9 @@ def _refused(run: _Run, line: Line) -> None:
         run.sheet.facts.append(PeerSilent(where=run.node, at=at, peer=run.peer, tool=run.tool, refused=True))
 
 
-def _mcfirst(block: Block, verified: bool) -> tuple[Sheet, ...]:
-    reader = McFirstLines()
-    run = _Run(sheet=Sheet(block=block, verified=verified), tool="mcfirst", node=block.host)
+def _mcfirst(block: Block, verified: bool) -> tuple[ParseContext, ...]:
+    reader = McFirstParser()
+    run = _Run(sheet=ParseContext(block=block, verified=verified), tool="mcfirst", node=block.host)
     for line, event in _events(block.lines, reader.feed):
         run.take(event, line)
     for line in block.lines:
@@ -333,7 +335,7 @@ def _events(
             yield line, event
 
 
-def _closed(runs: Sequence[_Run]) -> tuple[Sheet, ...]:
+def _closed(runs: Sequence[_Run]) -> tuple[ParseContext, ...]:
     for run in runs:
         run.close()
     return tuple(run.sheet for run in runs)
@@ -344,14 +346,16 @@ _OMPING_LINE = (
     r"\s*(?:uni|multi|broad)cast, (?:seq=|xmt/rcv))"
 )
 
-SHAPES = (
-    Shape(name="omping", begins=re.compile(_OMPING_LINE), read=_omping),
-    Shape(
+FORMATS = (
+    OutputFormat(name="omping", begins=re.compile(_OMPING_LINE), read=_omping),
+    OutputFormat(
         name="ssmping or asmping",
         begins=re.compile(
             r"^\s*(?:ssm|asm)ping joined|^\s*(?:uni|multi)cast from \S+, seq=|^--- \S+ statistics ---"
         ),
         read=_ssmping,
     ),
-    Shape(name="mcfirst", begins=re.compile(r"^mcfirst joined |^Received \d+ bytes from "), read=_mcfirst),
+    OutputFormat(
+        name="mcfirst", begins=re.compile(r"^mcfirst joined |^Received \d+ bytes from "), read=_mcfirst
+    ),
 )

@@ -21,7 +21,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     NoQuerier,
     QuerierSeen,
 )
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _QUERY_INTERVAL_S = 125.0
@@ -79,7 +79,7 @@ class _Querier:
 class _Capture:
     """Accumulates the contents of a capture line by line."""
 
-    def __init__(self, sheet: Sheet) -> None:
+    def __init__(self, sheet: ParseContext) -> None:
         self._sheet = sheet
         self._interface = ""
         self._own = False
@@ -306,7 +306,7 @@ def _is_group(address: str) -> bool:
         return False
 
 
-def _parse_capture(sheet: Sheet) -> None:
+def _parse_capture(sheet: ParseContext) -> None:
     capture = _Capture(sheet)
     for line in sheet.block.lines:
         if line.text:
@@ -314,8 +314,8 @@ def _parse_capture(sheet: Sheet) -> None:
     capture.close()
 
 
-SHAPES = (
-    shape(
+FORMATS = (
+    define_format(
         "tcpdump",
         r"^ ?(?:(?:\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d\.\d{3,9}|\d{9,10}\.\d{3,9}) "
         r"(?:[\w.@-]+ +(?:In|Out|B|M|P|\?) +)?(?:IP6? |ARP,|[0-9a-f]{2}(?::[0-9a-f]{2}){5} |STP )"

@@ -12,13 +12,20 @@ from collections.abc import Iterator, Mapping
 from typing import TypeGuard
 
 from multicast_harness.diagnostics.diagnosis.facts import Family, Members, QuerierSeen
-from multicast_harness.ingest.outputs.base.output_format import ADDRESS, Sheet, number, shape, vlan_of, whole
+from multicast_harness.ingest.outputs.base.output_format import (
+    ADDRESS,
+    ParseContext,
+    define_format,
+    parse_float,
+    parse_int,
+    vlan_of,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _Object = Mapping[str, object]
 
 
-def read_json(sheet: Sheet) -> None:
+def read_json(sheet: ParseContext) -> None:
     """Parse a JSON object. One without queriers or groups belongs to another program and is ignored."""
     try:
         data = json.loads("\n".join(line.text for line in sheet.block.lines))
@@ -35,14 +42,14 @@ def read_json(sheet: Sheet) -> None:
             sheet.at(line)
 
 
-def _mctl(sheet: Sheet, data: _Object) -> None:
+def _mctl(sheet: ParseContext, data: _Object) -> None:
     for entry in _objects(data.get("multicast-queriers")):
         _querier(
             sheet,
             entry,
             address=_text(entry, "querier"),
             vlan=_text(entry, "vid"),
-            interval_s=number(_text(entry, "interval")),
+            interval_s=parse_float(_text(entry, "interval")),
         )
     for entry in _objects(data.get("multicast-groups")):
         ports = entry.get("ports")
@@ -57,7 +64,7 @@ def _mctl(sheet: Sheet, data: _Object) -> None:
         )
 
 
-def _frr(sheet: Sheet, data: _Object) -> None:
+def _frr(sheet: ParseContext, data: _Object) -> None:
     """Parse one object per interface. For MLD, these are nested in an object per VRF."""
     for name, entry in data.items():
         if not isinstance(entry, dict):
@@ -78,14 +85,14 @@ def _is_group(value: object) -> TypeGuard[_Object]:
     return isinstance(value, dict) and "group" in value
 
 
-def _member(sheet: Sheet, name: str, group: str) -> None:
+def _member(sheet: ParseContext, name: str, group: str) -> None:
     at = sheet.at(sheet.block.lines[0])
     vlan = vlan_of(name)
     sheet.facts.append(Members(where=sheet.block.host, at=at, group=group, ports=(name,), vlan=vlan))
 
 
 def _querier(
-    sheet: Sheet,
+    sheet: ParseContext,
     record: _Object,
     *,
     address: str,
@@ -105,7 +112,7 @@ def _querier(
                 vlan=vlan or vlan_of(name),
                 port=name,
                 own=own,
-                version=whole(_text(record, "version")),
+                version=parse_int(_text(record, "version")),
                 interval_s=interval_s,
             )
         )
@@ -118,12 +125,12 @@ _ROW = re.compile(
 )
 
 
-def _overview(sheet: Sheet) -> None:
+def _overview(sheet: ParseContext) -> None:
     """Parse ``mctl show igmp``: settings, followed by a row for each interface that has a querier."""
     for line in sheet.block.lines:
         if row := _ROW.match(line.text):
             entry = row.groupdict()
-            interval_s = number(row["interval"])
+            interval_s = parse_float(row["interval"])
             _querier(
                 sheet, entry, address=row["querier"], vlan=row["vid"] or "", interval_s=interval_s, line=line
             )
@@ -140,4 +147,4 @@ def _text(record: _Object, key: str) -> str:
     return "" if value is None or isinstance(value, dict | list) else str(value)
 
 
-SHAPES = (shape("mctl show igmp", _OVERVIEW, _overview),)
+FORMATS = (define_format("mctl show igmp", _OVERVIEW, _overview),)

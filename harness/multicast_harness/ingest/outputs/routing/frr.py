@@ -7,9 +7,14 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness.ingest.outputs.base.output_format import ADDRESS, Sheet, shape, whole
+from multicast_harness.ingest.outputs.base.output_format import (
+    ADDRESS,
+    ParseContext,
+    define_format,
+    parse_int,
+)
 from multicast_harness.ingest.outputs.base.text import Line
-from multicast_harness.ingest.outputs.routing.router_groups import member
+from multicast_harness.ingest.outputs.routing.router_groups import add_member
 from multicast_harness.ingest.outputs.routing.router_interfaces import add_querier
 
 _HEAD = r"^\s*Interface\s+State\s+Address\s+V\s+Querier\s"
@@ -19,7 +24,7 @@ _ROW = re.compile(
 )
 
 
-def _interfaces(sheet: Sheet) -> None:
+def _interfaces(sheet: ParseContext) -> None:
     """Parse one row per interface. Releases before 8 do not print the other querier's address."""
     for line in sheet.block.lines:
         if re.match(_HEAD, line.text):
@@ -39,7 +44,7 @@ _NAME = re.compile(r"^Interface (?:: (?P<igmp>\S+)|(?P<mld>\S+): MLD running)$")
 _PAIR = re.compile(r"^\s*(?P<key>[A-Z][\w ,*/.-]{1,30}?) *: +(?P<value>\S.*)$")
 
 
-def _detail(sheet: Sheet) -> None:
+def _detail(sheet: ParseContext) -> None:
     """Parse the key/value sections of each interface."""
     found: list[tuple[str, dict[str, tuple[str, Line]]]] = []
     for line in sheet.block.lines:
@@ -66,7 +71,7 @@ _STATISTICS = r"^IGMP (?:RX )?statistics$"
 _RECEIVED = ("V1 query", "V2 query", "V3 query")
 
 
-def _statistics(sheet: Sheet) -> None:
+def _statistics(sheet: ParseContext) -> None:
     """Parse the counters. Received queries imply another querier, but zero may just mean a recent start."""
     values: dict[str, tuple[str, Line]] = {}
     for line in sheet.block.lines:
@@ -76,10 +81,10 @@ def _statistics(sheet: Sheet) -> None:
             continue
         sheet.at(line)
     name = values.get("Interface", ("",))[0].replace("global", "")
-    nonzero = [key for key in _RECEIVED if whole(values.get(key, ("0",))[0])]
+    nonzero = [key for key in _RECEIVED if parse_int(values.get(key, ("0",))[0])]
     if nonzero:
         add_querier(sheet, values[nonzero[-1]][1], (name, "", nonzero[-1][1]), own=False)
-    elif whole(values.get("general queries sent", ("0",))[0]):
+    elif parse_int(values.get("general queries sent", ("0",))[0]):
         add_querier(sheet, values["general queries sent"][1], (name, "", ""), own=True)
 
 
@@ -92,22 +97,22 @@ _GROUP = re.compile(
 )
 
 
-def _groups(sheet: Sheet) -> None:
+def _groups(sheet: ParseContext) -> None:
     """Parse one row per group and interface."""
     for line in sheet.block.lines:
         if row := _GROUP.match(line.text):
-            member(sheet, line, row["group"], row["port"])
+            add_member(sheet, line, row["group"], row["port"])
         elif re.match(
             rf"{_GROUPS}|{_UNPARSED_TABLES}|^Total (?:IGMP|MLD) groups: |^Watermark warn limit", line.text
         ):
             sheet.at(line)
 
 
-SHAPES = (
-    shape("show ip igmp interface (FRRouting)", _HEAD, _interfaces),
-    shape("show ip igmp interface detail (FRRouting)", _DETAIL_START, _detail),
-    shape("show ip igmp statistics (FRRouting)", _STATISTICS, _statistics),
-    shape(
+FORMATS = (
+    define_format("show ip igmp interface (FRRouting)", _HEAD, _interfaces),
+    define_format("show ip igmp interface detail (FRRouting)", _DETAIL_START, _detail),
+    define_format("show ip igmp statistics (FRRouting)", _STATISTICS, _statistics),
+    define_format(
         "show ip igmp groups (FRRouting)",
         rf"{_GROUPS}|{_UNPARSED_TABLES}|^Total (?:IGMP|MLD) groups: ",
         _groups,

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 
 from multicast_harness.diagnostics.diagnosis.facts import GroupJoined, GroupReported, Members
-from multicast_harness.ingest.outputs.base.output_format import ADDRESS, Sheet, shape, vlan_of
+from multicast_harness.ingest.outputs.base.output_format import ADDRESS, ParseContext, define_format, vlan_of
 from multicast_harness.ingest.outputs.base.text import Line
 
 _TITLE = r"^\s*(?:IGMP|MLD) Connected Group Membership"
@@ -29,7 +29,7 @@ _REST = re.compile(
 )
 
 
-def _groups(sheet: Sheet) -> None:
+def _groups(sheet: ParseContext) -> None:
     """Parse one row per group. A group with sources has its own line, followed by indented source rows."""
     if "MLD " in sheet.block.lines[0].text:
         sheet.name = "show ipv6 mld groups"
@@ -38,7 +38,7 @@ def _groups(sheet: Sheet) -> None:
         if row := _ROW.match(line.text):
             of_source = bool(group) and (line.text.startswith(" ") or _NO_GROUP.match(row["address"]))
             source, group = (row["address"], group) if of_source else ("", row["address"])
-            member(sheet, line, group, row["port"], source)
+            add_member(sheet, line, group, row["port"], source)
             _reported(sheet, line, group, row["reporter"])
             group = group if of_source else ""
         elif alone := _BARE_ADDRESS.match(line.text):
@@ -48,12 +48,12 @@ def _groups(sheet: Sheet) -> None:
             source, group = pair["source"].strip("*"), pair["group"]
             sheet.at(line)
         elif group and (port := _OF_PAIR.match(line.text)):
-            member(sheet, line, group, port["port"], source)
+            add_member(sheet, line, group, port["port"], source)
         elif _REST.match(line.text):
             sheet.at(line)
 
 
-def member(sheet: Sheet, line: Line, group: str, port: str, source: str = "") -> None:
+def add_member(sheet: ParseContext, line: Line, group: str, port: str, source: str = "") -> None:
     """Add a fact that a group has members on an interface."""
     sheet.facts.append(
         Members(
@@ -67,7 +67,7 @@ def member(sheet: Sheet, line: Line, group: str, port: str, source: str = "") ->
     )
 
 
-def _reported(sheet: Sheet, line: Line, group: str, reporter: str | None) -> None:
+def _reported(sheet: ParseContext, line: Line, group: str, reporter: str | None) -> None:
     if reporter and reporter not in {"0.0.0.0", "::"}:  # noqa: S104  not a bind address
         at = sheet.at(line)
         sheet.facts.append(
@@ -84,7 +84,7 @@ _DETAIL_REST = re.compile(
 )
 
 
-def _detail(sheet: Sheet) -> None:
+def _detail(sheet: ParseContext) -> None:
     """Parse the key/value lines of each interface and group, and the source rows."""
     port = group = ""
     for line in sheet.block.lines:
@@ -95,11 +95,11 @@ def _detail(sheet: Sheet) -> None:
             elif pair["key"] == "Group":
                 group = pair["value"]
                 sheet.name = "show ipv6 mld groups detail" if ":" in group else ""
-                member(sheet, line, group, port)
+                add_member(sheet, line, group, port)
             elif group:
                 _reported(sheet, line, group, pair["value"])
         elif group and (source := _DETAIL_SOURCE.match(line.text)):
-            member(sheet, line, group, port, source["source"])
+            add_member(sheet, line, group, port, source["source"])
         elif _DETAIL_REST.match(line.text):
             sheet.at(line)
 
@@ -108,7 +108,7 @@ _LOCAL = r"^IGMP Locally Joined Group Membership for VRF"
 _LOCAL_ROW = re.compile(rf"^(?P<group>{ADDRESS})\s+\S+\s+(?:Local|Static)\s+(?P<port>{_PORT})\s")
 
 
-def _local(sheet: Sheet) -> None:
+def _local(sheet: ParseContext) -> None:
     """Parse the groups that the switch itself has joined."""
     for line in sheet.block.lines:
         if row := _LOCAL_ROW.match(line.text):
@@ -126,20 +126,20 @@ _MEMBERSHIP = re.compile(
 )
 
 
-def _membership(sheet: Sheet) -> None:
+def _membership(sheet: ParseContext) -> None:
     """Skip the legend and parse one row per group or (source, group), each with its last reporter."""
     title = next((line.number for line in sheet.block.lines if re.match(_MEMBERSHIP_TITLE, line.text)), 0)
     for line in sheet.block.lines:
         if match := _MEMBERSHIP.match(line.text):
-            member(sheet, line, match["group"], match["port"], match["source"].strip("*"))
+            add_member(sheet, line, match["group"], match["port"], match["source"].strip("*"))
             _reported(sheet, line, match["group"], match["host"])
         elif line.text and line.number <= title:
             sheet.at(line)
 
 
-SHAPES = (
-    shape("show ip igmp groups", _TITLE, _groups),
-    shape("show ip igmp groups detail", _DETAIL, _detail),
-    shape("show ip igmp local-groups", _LOCAL, _local),
-    shape("show ip igmp membership", rf"{_MEMBERSHIP_TITLE}|^Flags: A +- aggregate", _membership),
+FORMATS = (
+    define_format("show ip igmp groups", _TITLE, _groups),
+    define_format("show ip igmp groups detail", _DETAIL, _detail),
+    define_format("show ip igmp local-groups", _LOCAL, _local),
+    define_format("show ip igmp membership", rf"{_MEMBERSHIP_TITLE}|^Flags: A +- aggregate", _membership),
 )

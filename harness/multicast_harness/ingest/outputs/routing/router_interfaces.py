@@ -10,7 +10,14 @@ import re
 from dataclasses import dataclass
 
 from multicast_harness.diagnostics.diagnosis.facts import Family, GroupJoined, QuerierSeen, Snooping
-from multicast_harness.ingest.outputs.base.output_format import ADDRESS, Sheet, number, shape, vlan_of, whole
+from multicast_harness.ingest.outputs.base.output_format import (
+    ADDRESS,
+    ParseContext,
+    define_format,
+    parse_float,
+    parse_int,
+    vlan_of,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _BEGUN = re.compile(
@@ -54,7 +61,7 @@ class _Interface:
     addresses: tuple[str, ...] = ()
 
 
-def _interfaces(sheet: Sheet) -> None:
+def _interfaces(sheet: ParseContext) -> None:
     """Parse the section of each interface. Output that never mentions IGMP or MLD is ignored."""
     if not any(_ABOUT.search(line.text) for line in sheet.block.lines):
         return
@@ -80,9 +87,9 @@ def _interfaces(sheet: Sheet) -> None:
         _querier_on(sheet, interface, family)
 
 
-def _sentence(sheet: Sheet, line: Line, interface: _Interface) -> None:
+def _sentence(sheet: ParseContext, line: Line, interface: _Interface) -> None:
     if interval := _INTERVAL.match(line.text):
-        interface.interval_s = number(interval["seconds"])
+        interface.interval_s = parse_float(interval["seconds"])
     elif transport := _VERSION.match(line.text):
         interface.version = int(transport["version"])
     elif address := _OWN_ADDRESS.match(line.text):
@@ -102,7 +109,7 @@ def _sentence(sheet: Sheet, line: Line, interface: _Interface) -> None:
         )
 
 
-def _querier_on(sheet: Sheet, interface: _Interface, family: Family) -> None:
+def _querier_on(sheet: ParseContext, interface: _Interface, family: Family) -> None:
     if interface.querier is None:
         return
     line, querier = interface.querier
@@ -124,7 +131,7 @@ def _querier_on(sheet: Sheet, interface: _Interface, family: Family) -> None:
     )
 
 
-def add_querier(sheet: Sheet, line: Line, told: tuple[str, str, str], *, own: bool) -> None:
+def add_querier(sheet: ParseContext, line: Line, told: tuple[str, str, str], *, own: bool) -> None:
     """Add the querier of an interface. ``told`` is (interface name, querier address, version)."""
     name, address, version = told
     sheet.facts.append(
@@ -136,9 +143,11 @@ def add_querier(sheet: Sheet, line: Line, told: tuple[str, str, str], *, own: bo
             vlan=vlan_of(name),
             port=name,
             own=own,
-            version=whole(version),
+            version=parse_int(version),
         )
     )
 
 
-SHAPES = (shape("show ip igmp interface", rf"{_BEGUN.pattern}|{_TITLE}|^\s*IGMP snooping is ", _interfaces),)
+FORMATS = (
+    define_format("show ip igmp interface", rf"{_BEGUN.pattern}|{_TITLE}|^\s*IGMP snooping is ", _interfaces),
+)

@@ -10,7 +10,7 @@ import re
 from dataclasses import dataclass, field
 
 from multicast_harness.diagnostics.diagnosis.facts import Family, Members, RouterPorts, Snooping
-from multicast_harness.ingest.outputs.base.output_format import Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _BEGINS = (
@@ -36,7 +36,7 @@ class _Entry:
     ports: dict[str, list[str]] = field(default_factory=dict)
 
 
-def _hardware(sheet: Sheet) -> None:
+def _hardware(sheet: ParseContext) -> None:
     entries: list[_Entry] = []
     key = ""
     of_mld = re.search(r"\bmld\b|\bipv6\b", sheet.block.command) is not None
@@ -59,7 +59,7 @@ def _hardware(sheet: Sheet) -> None:
         sheet.understood.clear()
 
 
-def _add(sheet: Sheet, entry: _Entry) -> None:
+def _add(sheet: ParseContext, entry: _Entry) -> None:
     where = sheet.block.host
     if entry.group:
         ports = tuple(entry.ports.get(_MEMBERS, ()))
@@ -81,4 +81,4 @@ def _add(sheet: Sheet, entry: _Entry) -> None:
             sheet.facts.append(RouterPorts(where=where, at=at, ports=ports, family=family, vlan=entry.vlan))
 
 
-SHAPES = (shape("show platform software fed (Cisco)", _BEGINS, _hardware),)
+FORMATS = (define_format("show platform software fed (Cisco)", _BEGINS, _hardware),)

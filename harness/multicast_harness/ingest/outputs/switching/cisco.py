@@ -22,7 +22,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import ADDRESS, Sheet, shape
+from multicast_harness.ingest.outputs.base.output_format import ADDRESS, ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
 
 _PAIR = re.compile(r"^\s*(?P<key>[A-Za-z][\w /()=.,-]*?)\s*:\s*(?P<value>.*)$")
@@ -34,7 +34,7 @@ _OF_MLD = re.compile(r"\bmld\b", re.IGNORECASE)
 _OF_IGMP = re.compile(r"\bigmp\b", re.IGNORECASE)
 
 
-def _family(sheet: Sheet) -> Family | None:
+def _family(sheet: ParseContext) -> Family | None:
     """Determine the protocol from the command or first lines, since the tables look alike.
 
     None if unknown.
@@ -45,7 +45,7 @@ def _family(sheet: Sheet) -> Family | None:
     return Family.IGMP if _OF_IGMP.search(above) else None
 
 
-def _name(sheet: Sheet, family: Family | None, kind: str) -> None:
+def _name(sheet: ParseContext, family: Family | None, kind: str) -> None:
     command = "show ipv6 mld" if family is Family.MLD else "show ip igmp"
     sheet.name = f"{command} snooping {kind}"
 
@@ -57,7 +57,7 @@ _IOS_SENTENCE = re.compile(
 )
 
 
-def _ios(sheet: Sheet) -> None:
+def _ios(sheet: ParseContext) -> None:
     """Parse key/value lines, first global and then per VLAN. Disabled snooping is stated explicitly."""
     vlan, family = "", _family(sheet) or Family.IGMP
     _name(sheet, family, "(Cisco IOS)")
@@ -79,7 +79,7 @@ def _ios(sheet: Sheet) -> None:
         sheet.understood.clear()  # "vlan 10" also appears in configurations
 
 
-def _state(sheet: Sheet, line: Line, family: Family, vlan: str, *, on: bool) -> None:
+def _state(sheet: ParseContext, line: Line, family: Family, vlan: str, *, on: bool) -> None:
     sheet.facts.append(Snooping(where=sheet.block.host, at=sheet.at(line), family=family, on=on, vlan=vlan))
 
 
@@ -89,7 +89,7 @@ _QUERIER_CUT = re.compile(rf"^\s*\d{{1,4}}\s+{_EITHER}$")
 """A row that wraps onto the next line because its address is too long."""
 
 
-def _ios_querier(sheet: Sheet) -> None:
+def _ios_querier(sheet: ParseContext) -> None:
     """Parse the querier table. An empty table means no querier. NX-OS prints the expiry before the port."""
     family, cut, unread = _family(sheet), "", False
     head: Place | None = None
@@ -115,7 +115,7 @@ def _ios_querier(sheet: Sheet) -> None:
         sheet.facts.append(NoQuerier(where=sheet.block.host, at=head, family=family))
 
 
-def _querier(sheet: Sheet, line: Line, family: Family, match: re.Match[str]) -> None:
+def _querier(sheet: ParseContext, line: Line, family: Family, match: re.Match[str]) -> None:
     own = re.search(r"\b(?:switch|internal)\b", match["rest"], re.IGNORECASE) is not None
     sheet.facts.append(
         QuerierSeen(
@@ -147,7 +147,7 @@ _MORE_PORTS = re.compile(r"^\s*(?P<ports>[A-Z][A-Za-z-]*\d[\w/.:, -]*)$")
 _LEGEND = re.compile(r"^(?:Type|Flags): [A-Z] -|^\s+[A-Z*] - \w|^\s*Timers: ")
 
 
-def _groups(sheet: Sheet) -> None:
+def _groups(sheet: ParseContext) -> None:
     """Parse the group table, in which port lists may continue on the next line."""
     rows: list[tuple[str, str, Line, list[str]]] = []
     group = vlan = ""
@@ -180,7 +180,7 @@ def _groups(sheet: Sheet) -> None:
     _name(sheet, Family.MLD if is_mld else None, "groups (Cisco)")
 
 
-def _source(sheet: Sheet, line: Line, match: re.Match[str], of: tuple[str, str]) -> None:
+def _source(sheet: ParseContext, line: Line, match: re.Match[str], of: tuple[str, str]) -> None:
     """Add a source of the preceding group with its ports. A source without ports is stale and is skipped."""
     at = sheet.at(line)
     if match["ports"]:
@@ -193,7 +193,7 @@ def _source(sheet: Sheet, line: Line, match: re.Match[str], of: tuple[str, str])
 _ALL_GROUPS = re.compile(r"^\s*(?P<vlan>\d{1,4})\s+\*/\*\s+(?:v[123]|-)\s+R\s+(?P<ports>\S.*)$")
 
 
-def _routers_among_groups(sheet: Sheet, line: Line, match: re.Match[str]) -> None:
+def _routers_among_groups(sheet: ParseContext, line: Line, match: re.Match[str]) -> None:
     """Add the router ports, which NX-OS lists as members of all groups."""
     family, ports = _family(sheet), tuple(_ports(match["ports"]))
     sheet.facts.append(
@@ -209,7 +209,7 @@ _MROUTER_HEAD = r"^\s*Vlan\s+(?:[Pp]orts|Interface-ports|Router-port)\b"
 _MROUTER_ROW = re.compile(r"^\s*(?P<vlan>\d{1,4})\s+(?P<ports>[A-Za-z]\S*.*)$")
 
 
-def _mrouter(sheet: Sheet) -> None:
+def _mrouter(sheet: ParseContext) -> None:
     """Parse the router port table, ignoring "(dynamic)" and the age columns of NX-OS."""
     family, unread = _family(sheet), False
     head: Place | None = None
@@ -238,19 +238,19 @@ def _mrouter(sheet: Sheet) -> None:
         sheet.facts.append(RouterPorts(where=sheet.block.host, at=head, ports=(), family=family))
 
 
-SHAPES = (
-    shape(
+FORMATS = (
+    define_format(
         "show ip igmp snooping (Cisco IOS)",
         rf"{_IOS_HEAD}|^\s*IGMP snooping (?:is globally |[\w -]{{4,60}} this Vlan$)|^vlan \d{{1,4}}$",
         _ios,
     ),
-    shape("show ip igmp snooping querier (Cisco)", _QUERIER_HEAD, _ios_querier),
-    shape(
+    define_format("show ip igmp snooping querier (Cisco)", _QUERIER_HEAD, _ios_querier),
+    define_format(
         "show ip igmp snooping groups (Cisco)",
         rf"{_GROUP_HEAD}|{_HOST_GROUP.pattern}|^Type: S - Static, D - Dynamic, R - Router",
         _groups,
     ),
-    shape(
+    define_format(
         "show ip igmp snooping mrouter (Cisco)",
         rf"{_MROUTER_HEAD}|^Type: S - Static, D - Dynamic, V - vPC",
         _mrouter,

@@ -10,7 +10,12 @@ from __future__ import annotations
 import re
 
 from multicast_harness.diagnostics.diagnosis.facts import Family, NoQuerier, QuerierSeen, Snooping
-from multicast_harness.ingest.outputs.base.output_format import Sheet, number, shape, whole
+from multicast_harness.ingest.outputs.base.output_format import (
+    ParseContext,
+    define_format,
+    parse_float,
+    parse_int,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _TITLE = r"^(?:Vlan|VLAN) (?P<vlan>\d{1,4}) : +(?P<family>IGMP|MLD) Snooping querier status$"
@@ -19,7 +24,7 @@ _OTHER_QUERIER_KEYS = ("elected querier", "last querier address")
 _MODE = "igmp snooping querier vlan mode"
 
 
-def _queriers(sheet: Sheet) -> None:
+def _queriers(sheet: ParseContext) -> None:
     vlans: list[tuple[re.Match[str], Line, dict[str, str]]] = []
     for line in sheet.block.lines:
         if title := re.match(_TITLE, line.text):
@@ -33,7 +38,7 @@ def _queriers(sheet: Sheet) -> None:
         _querier(sheet, line, title, values)
 
 
-def _querier(sheet: Sheet, line: Line, title: re.Match[str], values: dict[str, str]) -> None:
+def _querier(sheet: ParseContext, line: Line, title: re.Match[str], values: dict[str, str]) -> None:
     """Add a fact for a VLAN whose querier is this switch, another device, or missing."""
     vlan, family = title["vlan"], Family(title["family"])
     state = values.get("operational state", "")
@@ -50,7 +55,7 @@ def _querier(sheet: Sheet, line: Line, title: re.Match[str], values: dict[str, s
                 family=family,
                 address=address,
                 vlan=vlan,
-                version=whole(values.get("operational version")),
+                version=parse_int(values.get("operational version")),
                 own=own,
             )
         )
@@ -69,7 +74,7 @@ def _querier(sheet: Sheet, line: Line, title: re.Match[str], values: dict[str, s
 _SETTINGS = r"^(?:Admin Mode|VLAN ID|IGMP Snooping Querier Mode)\.{5,} ?\S"
 
 
-def _settings(sheet: Sheet) -> None:
+def _settings(sheet: ParseContext) -> None:
     """Parse global or per-VLAN key/value lines. Similar output that is not about IGMP is rejected."""
     values: dict[str, tuple[str, Line]] = {}
     for line in sheet.block.lines:
@@ -83,14 +88,14 @@ def _settings(sheet: Sheet) -> None:
     elif "vlan id" in values and "igmp snooping admin mode" in values:
         state, line = values["igmp snooping admin mode"]
         age = values.get("group membership interval (secs)", ("", line))[0]
-        _add(sheet, line, values["vlan id"][0], on=state.startswith("Enable"), membership_s=number(age))
+        _add(sheet, line, values["vlan id"][0], on=state.startswith("Enable"), membership_s=parse_float(age))
     elif "igmp snooping querier mode" in values or "querier address" in values:
         _own_querier(sheet, values)
     else:
         sheet.understood.clear()
 
 
-def _global(sheet: Sheet, values: dict[str, tuple[str, Line]]) -> None:
+def _global(sheet: ParseContext, values: dict[str, tuple[str, Line]]) -> None:
     vlans, line = values["vlans enabled for igmp snooping"]
     state, first = values.get("admin mode", ("Enable", line))
     _add(sheet, first, "", on=state.startswith("Enable"))
@@ -98,7 +103,7 @@ def _global(sheet: Sheet, values: dict[str, tuple[str, Line]]) -> None:
         _add(sheet, line, vlan, on=True)
 
 
-def _add(sheet: Sheet, line: Line, vlan: str, *, on: bool, membership_s: float | None = None) -> None:
+def _add(sheet: ParseContext, line: Line, vlan: str, *, on: bool, membership_s: float | None = None) -> None:
     sheet.facts.append(
         Snooping(
             where=sheet.block.host,
@@ -111,7 +116,7 @@ def _add(sheet: Sheet, line: Line, vlan: str, *, on: bool, membership_s: float |
     )
 
 
-def _own_querier(sheet: Sheet, values: dict[str, tuple[str, Line]]) -> None:
+def _own_querier(sheet: ParseContext, values: dict[str, tuple[str, Line]]) -> None:
     """Add the state of the switch's own querier, which implies nothing about snooping."""
     if not values.keys() & {"igmp snooping querier mode", "admin mode"}:
         return
@@ -126,12 +131,12 @@ def _own_querier(sheet: Sheet, values: dict[str, tuple[str, Line]]) -> None:
             on=None,
             querier=mode.startswith("Enable"),
             querier_address="" if address == "0.0.0.0" else address,  # noqa: S104  not a bind address
-            query_interval_s=number(interval[0]),
+            query_interval_s=parse_float(interval[0]),
         )
     )
 
 
-SHAPES = (
-    shape("show ip igmp snooping querier (Dell N-series, NETGEAR, UniFi)", _TITLE, _queriers),
-    shape("show igmpsnooping (NETGEAR, UniFi, EdgeSwitch)", _SETTINGS, _settings),
+FORMATS = (
+    define_format("show ip igmp snooping querier (Dell N-series, NETGEAR, UniFi)", _TITLE, _queriers),
+    define_format("show igmpsnooping (NETGEAR, UniFi, EdgeSwitch)", _SETTINGS, _settings),
 )

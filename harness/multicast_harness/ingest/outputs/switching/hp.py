@@ -19,7 +19,13 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import Sheet, number, shape, span_s, whole
+from multicast_harness.ingest.outputs.base.output_format import (
+    ParseContext,
+    define_format,
+    parse_duration_s,
+    parse_float,
+    parse_int,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _PAIR = re.compile(
@@ -49,7 +55,7 @@ class _Vlan:
     columns: str = ""
 
 
-def _procurve(sheet: Sheet) -> None:
+def _procurve(sheet: ParseContext) -> None:
     """Parse each VLAN's key/value lines and group table. Disabled IGMP is stated explicitly."""
     vlans: list[_Vlan] = []
     drops: bool | None = None
@@ -86,7 +92,7 @@ def _port_of(columns: str, row: str) -> str:
     return row[at + 1 :].split(maxsplit=1)[0] if row[at + 1 :].split() else ""
 
 
-def _add_vlan(sheet: Sheet, vlan: _Vlan, drops: bool | None) -> None:
+def _add_vlan(sheet: ParseContext, vlan: _Vlan, drops: bool | None) -> None:
     where, here = sheet.block.host, sheet.at(vlan.first)
     if vlan.off is not None:
         sheet.facts.append(
@@ -123,7 +129,7 @@ def _range(text: str) -> Iterator[str]:
         yield from (f"{ends['slot']}{port}" for port in range(int(ends["first"]), int(ends["last"]) + 1))
 
 
-def _add_settings(sheet: Sheet, vlan: _Vlan) -> None:
+def _add_settings(sheet: ParseContext, vlan: _Vlan) -> None:
     """Add the settings from "show ip igmp vlan V config", which does not show the active querier."""
     allowed, line = vlan.values["Querier Allowed [Yes]"]
     sheet.facts.append(
@@ -134,13 +140,13 @@ def _add_settings(sheet: Sheet, vlan: _Vlan) -> None:
             on=vlan.values.get("IGMP Enabled [No]", ("No", line))[0] == "Yes",
             vlan=vlan.vlan,
             querier=allowed == "Yes",
-            query_interval_s=number(vlan.values.get("Querier Interval [125]", ("", line))[0]),
-            response_s=number(vlan.values.get("Query Max. Response Time (Seconds) [10]", ("", line))[0]),
+            query_interval_s=parse_float(vlan.values.get("Querier Interval [125]", ("", line))[0]),
+            response_s=parse_float(vlan.values.get("Query Max. Response Time (Seconds) [10]", ("", line))[0]),
         )
     )
 
 
-def _add_querier(sheet: Sheet, vlan: _Vlan) -> None:
+def _add_querier(sheet: ParseContext, vlan: _Vlan) -> None:
     if "Querier Address" not in vlan.values:
         return
     address, line = vlan.values["Querier Address"]
@@ -159,8 +165,8 @@ def _add_querier(sheet: Sheet, vlan: _Vlan) -> None:
             vlan=vlan.vlan,
             port=vlan.values.get("Querier Port", ("", line))[0],
             own=vlan.own,
-            since_s=span_s(since),
-            expires_s=span_s(expires),
+            since_s=parse_duration_s(since),
+            expires_s=parse_duration_s(expires),
         )
     )
 
@@ -169,7 +175,7 @@ _COMWARE = re.compile(r"^\s*(?P<family>IGMP|MLD) snooping information: (?:VLAN (
 _QUERIER = re.compile(r"^Enabled(?: \(IP: (?P<address>[\w.:]+), Expires: (?P<expires>[\d:]+)\))?")
 
 
-def _comware(sheet: Sheet) -> None:
+def _comware(sheet: ParseContext) -> None:
     """Parse the global and per-VLAN key/value sections."""
     sections: list[tuple[Family, str, Line, dict[str, tuple[str, Line]]]] = []
     for line in sheet.block.lines:
@@ -187,13 +193,15 @@ def _comware(sheet: Sheet) -> None:
             sheet.facts.append(Snooping(where=sheet.block.host, at=at, family=family, on=False))
 
 
-def _comware_vlan(sheet: Sheet, family: Family, vlan: str, values: dict[str, tuple[str, Line]]) -> None:
+def _comware_vlan(
+    sheet: ParseContext, family: Family, vlan: str, values: dict[str, tuple[str, Line]]
+) -> None:
     state = values.get(f"{family.value} snooping")
     if state is None:
         return
 
     def seconds(key: str) -> float | None:
-        return number(values[key][0].rstrip("s")) if key in values else None
+        return parse_float(values[key][0].rstrip("s")) if key in values else None
 
     querier = values.get("Querier", ("", state[1]))
     asks = _QUERIER.match(querier[0])
@@ -213,7 +221,7 @@ def _comware_vlan(sheet: Sheet, family: Family, vlan: str, values: dict[str, tup
             response_s=seconds("Max-response-time"),
             drops_unregistered=drops,
             zero_source=source == "0.0.0.0",  # noqa: S104  not a bind address
-            version=whole(values["Version"][0]) if "Version" in values else None,
+            version=parse_int(values["Version"][0]) if "Version" in values else None,
             router_port_s=seconds("Router-aging-time"),
         )
     )
@@ -227,16 +235,16 @@ def _comware_vlan(sheet: Sheet, family: Family, vlan: str, values: dict[str, tup
                 vlan=vlan,
                 own=asks["address"] == source,
                 interval_s=seconds("Query-interval"),
-                expires_s=span_s(asks["expires"]),
+                expires_s=parse_duration_s(asks["expires"]),
             )
         )
 
 
-SHAPES = (
-    shape(
+FORMATS = (
+    define_format(
         "show ip igmp (ProCurve, ArubaOS-Switch, AOS-CX)",
         r"^\s*IGMP (?:(?:Snooping|Service) Protocol Info|Service VLAN Config)$|^\s*VLAN ID\s*:\s*\d",
         _procurve,
     ),
-    shape("display igmp-snooping (Comware)", r"^\s*(?:IGMP|MLD) snooping information: ", _comware),
+    define_format("display igmp-snooping (Comware)", r"^\s*(?:IGMP|MLD) snooping information: ", _comware),
 )

@@ -15,7 +15,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import Sheet, number, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format, parse_float
 from multicast_harness.ingest.outputs.base.text import Line
 
 _NX_VLAN = re.compile(r"^IGMP Snooping information for vlan (?P<vlan>\d{1,4})\s*$", re.IGNORECASE)
@@ -38,7 +38,7 @@ _NX_KNOWN = re.compile(
 )
 
 
-def _nexus(sheet: Sheet) -> None:
+def _nexus(sheet: ParseContext) -> None:
     """Split the output into VLAN sections and parse each one."""
     blocks: list[list[Line]] = []
     for line in sheet.block.lines:
@@ -52,7 +52,7 @@ def _nexus(sheet: Sheet) -> None:
         _nexus_vlan(sheet, lines)
 
 
-def _nexus_vlan(sheet: Sheet, lines: list[Line]) -> None:
+def _nexus_vlan(sheet: ParseContext, lines: list[Line]) -> None:
     first = _NX_VLAN.match(lines[0].text)
     assert first is not None
     vlan, where = first["vlan"], sheet.block.host
@@ -94,7 +94,7 @@ def _nexus_vlan(sheet: Sheet, lines: list[Line]) -> None:
                     vlan=vlan,
                     port=match["port"] or "",
                     version=int(match["version"]) if match["version"] else None,
-                    interval_s=number(interval),
+                    interval_s=parse_float(interval),
                     own="own" in found and found["own"][0]["runs"] is not None,
                 )
             )
@@ -112,8 +112,8 @@ _NX_FORMS = {
     "own": _NX_OWN,
 }
 
-SHAPES = (
-    shape(
+FORMATS = (
+    define_format(
         "show ip igmp snooping (NX-OS)",
         r"^Global IGMP Snooping Information:|^IGMP Snooping information for vlan \d+\s*$",
         _nexus,

@@ -10,7 +10,13 @@ from __future__ import annotations
 import re
 
 from multicast_harness.diagnostics.diagnosis.facts import Family, NoQuerier, QuerierSeen, Snooping
-from multicast_harness.ingest.outputs.base.output_format import ADDRESS, Sheet, number, shape, whole
+from multicast_harness.ingest.outputs.base.output_format import (
+    ADDRESS,
+    ParseContext,
+    define_format,
+    parse_float,
+    parse_int,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _FIRST = r"^IP address *: [^\s,]+$"
@@ -28,7 +34,7 @@ _ELECTED = re.compile(
 _Values = dict[str, tuple[str, Line]]
 
 
-def _detail(sheet: Sheet) -> None:
+def _detail(sheet: ParseContext) -> None:
     """Parse the key/value lines for the elected querier, the global settings and the per-VLAN settings."""
     vlan_argument = re.search(r"\bvlan (?P<vlan>\d{1,4})\b", sheet.block.command)
     first: _Values = {}
@@ -64,7 +70,7 @@ def _detail(sheet: Sheet) -> None:
         sheet.understood.clear()  # an address alone could come from any command
 
 
-def _settings(sheet: Sheet, family: Family, vlan: str, values: _Values) -> None:
+def _settings(sheet: ParseContext, family: Family, vlan: str, values: _Values) -> None:
     state, line = values["operational state"]
     sheet.facts.append(
         Snooping(
@@ -76,13 +82,17 @@ def _settings(sheet: Sheet, family: Family, vlan: str, values: _Values) -> None:
             querier=values.get("admin state", (state, line))[0].startswith("Enabled"),
             querier_address=_address(values.get("source ip address", ("", line))[0]),
             elected=state == "Querier",
-            query_interval_s=number(values.get("query-interval (sec)", ("", line))[0]),
+            query_interval_s=parse_float(values.get("query-interval (sec)", ("", line))[0]),
         )
     )
 
 
 def _of_vlan(
-    sheet: Sheet, family: Family, vlan: str, values: _Values, elected: tuple[Line, re.Match[str]] | None
+    sheet: ParseContext,
+    family: Family,
+    vlan: str,
+    values: _Values,
+    elected: tuple[Line, re.Match[str]] | None,
 ) -> None:
     """Add the elected querier. If that line is missing, add the switch itself if its querier is active."""
     state, line = values["operational state"]
@@ -103,7 +113,7 @@ def _address(text: str) -> str:
     return "" if text in {"0.0.0.0", "::", "N/A"} else text  # noqa: S104  not a bind address
 
 
-def _querier(sheet: Sheet, line: Line, family: Family, details: tuple[str, str, str, str]) -> None:
+def _querier(sheet: ParseContext, line: Line, family: Family, details: tuple[str, str, str, str]) -> None:
     vlan, address, port, version = details
     sheet.facts.append(
         QuerierSeen(
@@ -114,9 +124,9 @@ def _querier(sheet: Sheet, line: Line, family: Family, details: tuple[str, str, 
             vlan=vlan,
             port=port,
             own=port == "Switch",
-            version=whole(version),
+            version=parse_int(version),
         )
     )
 
 
-SHAPES = (shape("show ip igmp snooping querier detail (Cisco)", rf"{_TITLE}|{_FIRST}", _detail),)
+FORMATS = (define_format("show ip igmp snooping querier detail (Cisco)", rf"{_TITLE}|{_FIRST}", _detail),)

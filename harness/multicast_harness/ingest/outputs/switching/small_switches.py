@@ -14,7 +14,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import Sheet, number, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format, parse_float
 from multicast_harness.ingest.outputs.base.text import Line
 
 _ADDRESS = r"\d{1,3}(?:\.\d{1,3}){3}"
@@ -22,7 +22,7 @@ _CX_TITLE = r"^VLAN ID +Group Address +Expires"
 _CX_ROW = re.compile(rf"^(?P<vlan>\d{{1,4}}) +(?P<group>{_ADDRESS}) .*? (?P<reporter>{_ADDRESS}) +\S+$")
 
 
-def _aos_cx_groups(sheet: Sheet) -> None:
+def _aos_cx_groups(sheet: ParseContext) -> None:
     """Parse one row per group. The table lists the last reporter but no ports."""
     for line in sheet.block.lines:
         if match := _CX_ROW.match(line.text):
@@ -49,7 +49,7 @@ _NETGEAR_VLAN = re.compile(r"^IGMP Snooping VLAN (?P<vlan>\d{1,4}) admin : (?P<s
 _NETGEAR_INTERVAL = re.compile(r"^IGMP Snooping query interval: .*oper (?P<seconds>\d{1,6}) sec$")
 
 
-def _netgear(sheet: Sheet) -> None:
+def _netgear(sheet: ParseContext) -> None:
     """Parse the sentence-style output, which starts with the global state."""
     vlan: tuple[str, bool, Line] | None = None
     interval_s: float | None = None
@@ -63,7 +63,7 @@ def _netgear(sheet: Sheet) -> None:
         elif match := _NETGEAR_VLAN.match(line.text):
             vlan = (match["vlan"], match["state"] == "enabled", line)
         elif match := _NETGEAR_INTERVAL.match(line.text):
-            interval_s = number(match["seconds"])
+            interval_s = parse_float(match["seconds"])
     if vlan is not None:
         sheet.facts.append(
             Snooping(
@@ -81,7 +81,7 @@ _SONIC = r"^Vlan ID: \d{1,4}$"
 _SONIC_PAIR = re.compile(r"^(?P<key>[A-Z][\w -]+): (?P<value>\S.*)$")
 
 
-def _sonic(sheet: Sheet) -> None:
+def _sonic(sheet: ParseContext) -> None:
     """Parse the key/value lines of each VLAN."""
     vlans: list[dict[str, tuple[str, Line]]] = []
     for line in sheet.block.lines:
@@ -102,7 +102,7 @@ def _sonic(sheet: Sheet) -> None:
                 on=True,
                 vlan=vlan,
                 querier=querier == "Enabled" if querier else None,
-                query_interval_s=number(values.get("Query interval", ("", first))[0]),
+                query_interval_s=parse_float(values.get("Query interval", ("", first))[0]),
             )
         )
         if "Multicast Router ports" in values:
@@ -113,12 +113,12 @@ def _sonic(sheet: Sheet) -> None:
             )
 
 
-SHAPES = (
-    shape(
+FORMATS = (
+    define_format(
         "show ip igmp snooping groups (AOS-CX)",
         rf"{_CX_TITLE}|^IGMP Group Address Information$",
         _aos_cx_groups,
     ),
-    shape("show ip igmp snooping vlan (NETGEAR)", _NETGEAR, _netgear),
-    shape("show ip igmp snooping vlan (SONiC)", _SONIC, _sonic),
+    define_format("show ip igmp snooping vlan (NETGEAR)", _NETGEAR, _netgear),
+    define_format("show ip igmp snooping vlan (SONiC)", _SONIC, _sonic),
 )

@@ -19,14 +19,14 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import Sheet, number, shape
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format, parse_float
 from multicast_harness.ingest.outputs.base.text import Line
 
 _JUNOS_HEAD = r"^\s*VLAN\s+Interfaces\s+Groups\s+MRouters\b"
 _JUNOS_ROW = re.compile(r"^\s*(?P<vlan>[\w.-]+)\s+\d{1,6}\s+\d{1,6}\s+(?P<routers>\d{1,6})\b")
 
 
-def _junos_vlans(sheet: Sheet) -> None:
+def _junos_vlans(sheet: ParseContext) -> None:
     """Parse one row per snooping VLAN, which includes the number of multicast routers."""
     for line in sheet.block.lines:
         if re.match(_JUNOS_HEAD, line.text):
@@ -47,7 +47,7 @@ _JUNOS_REST = re.compile(
 )
 
 
-def _junos_membership(sheet: Sheet) -> None:
+def _junos_membership(sheet: ParseContext) -> None:
     """Parse the nested list of VLANs, interfaces and groups."""
     vlan = port = ""
     ports: dict[tuple[str, str], tuple[list[str], Place]] = {}
@@ -70,7 +70,7 @@ def _junos_membership(sheet: Sheet) -> None:
 _CONFIG = re.compile(r"^\s*igmp-snooping \{|^\s*vlan (?P<vlan>[\w.-]+)(?P<end>;| \{)\s*$")
 
 
-def _junos_config(sheet: Sheet) -> None:
+def _junos_config(sheet: ParseContext) -> None:
     """Parse ``vlan all;`` or ``vlan NAME { ... }`` under ``[edit protocols]``, honouring ``disable``."""
     open_vlan: tuple[str, Line] | None = None
     off = False
@@ -94,7 +94,7 @@ def _junos_config(sheet: Sheet) -> None:
             sheet.at(line)
 
 
-def _add_config(sheet: Sheet, vlan: str, at: Place, *, on: bool) -> None:
+def _add_config(sheet: ParseContext, vlan: str, at: Place, *, on: bool) -> None:
     named = "" if vlan == "all" else vlan
     sheet.facts.append(Snooping(where=sheet.block.host, at=at, family=Family.IGMP, on=on, vlan=named))
 
@@ -109,14 +109,14 @@ _IRON_OWN = re.compile(r"^\s*My Query address: (?P<address>[\w.:]+)")
 _IRON_REST = re.compile(r"^\s*Summary of all vlans\.")
 
 
-def _fastiron(sheet: Sheet) -> None:
+def _fastiron(sheet: ParseContext) -> None:
     """Parse one line per VLAN. "active" means snooping with a querier, and "passive" without one."""
     where = sheet.block.host
     query_s = age_s = None
     active: tuple[str, int] | None = None
     for line in sheet.block.lines:
         if match := _IRON_TIMES.match(line.text):
-            query_s, age_s = number(match["query"]), number(match["age"])
+            query_s, age_s = parse_float(match["query"]), parse_float(match["age"])
             sheet.at(line)
         elif _IRON_OFF.match(line.text):
             sheet.facts.append(Snooping(where=where, at=sheet.at(line), family=Family.IGMP, on=False))
@@ -165,7 +165,7 @@ _OVS_ROW = re.compile(
 )
 
 
-def _open_vswitch(sheet: Sheet) -> None:
+def _open_vswitch(sheet: ParseContext) -> None:
     """Parse one row per port and group. A querier's port has the group "querier" and no address.
 
     The table does not show the querier's protocol. MLD is assumed if all groups are IPv6.
@@ -210,7 +210,7 @@ _ROS_MORE = re.compile(r"^\s{3,}(?P<port>[A-Za-z][\w.+-]*)\s*$")
 _ROS_REST = re.compile(r"^\s*(?:Flags: |Columns: )")
 
 
-def _routeros(sheet: Sheet) -> None:
+def _routeros(sheet: ParseContext) -> None:
     """Parse the numbered rows. A group's additional ports appear on the following lines."""
     rows: list[tuple[str, str, str, Place, list[str]]] = []
     for line in sheet.block.lines:
@@ -228,24 +228,24 @@ def _routeros(sheet: Sheet) -> None:
         sheet.facts.append(Members(where=where, at=at, group=group, ports=tuple(ports), vlan=vlan))
 
 
-SHAPES = (
-    shape("show igmp-snooping vlans (Junos)", _JUNOS_HEAD, _junos_vlans),
-    shape(
+FORMATS = (
+    define_format("show igmp-snooping vlans (Junos)", _JUNOS_HEAD, _junos_vlans),
+    define_format(
         "show igmp snooping membership (Junos)",
         r"^Instance: \S+\s*$|^\s*Vlan: \S+\s*$",
         _junos_membership,
     ),
-    shape(
+    define_format(
         "show protocols igmp-snooping (Junos)",
         r"^vlan (?:all|[\w.-]+)(?:;| \{)\s*$|^\s*igmp-snooping \{",
         _junos_config,
     ),
-    shape(
+    define_format(
         "show ip multicast (FastIron)",
         r"^\s*VL\d{1,4}: (?:dft|cfg) V|^\s*Version=\d, Intervals: |"
         rf"{_IRON_OFF.pattern}|{_IRON_REST.pattern}",
         _fastiron,
     ),
-    shape("ovs-appctl mdb/show", _OVS_HEAD, _open_vswitch),
-    shape("/interface bridge mdb print (RouterOS)", rf"{_ROS_HEAD}|^Columns: GROUP,", _routeros),
+    define_format("ovs-appctl mdb/show", _OVS_HEAD, _open_vswitch),
+    define_format("/interface bridge mdb print (RouterOS)", rf"{_ROS_HEAD}|^Columns: GROUP,", _routeros),
 )

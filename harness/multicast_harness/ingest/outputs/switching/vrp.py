@@ -18,11 +18,18 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import ADDRESS, Sheet, number, shape, vlan_of, whole
+from multicast_harness.ingest.outputs.base.output_format import (
+    ADDRESS,
+    ParseContext,
+    define_format,
+    parse_float,
+    parse_int,
+    vlan_of,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 
-def _family(sheet: Sheet) -> Family:
+def _family(sheet: ParseContext) -> Family:
     """Determine the protocol from the command. IGMP and MLD tables differ only in their addresses."""
     of_mld = re.search(r"\bmld\b", sheet.block.command) is not None
     return Family.MLD if of_mld else Family.IGMP
@@ -49,7 +56,7 @@ class _Settings:
     interval_s: float | None = None
 
 
-def _settings(sheet: Sheet) -> None:
+def _settings(sheet: ParseContext) -> None:
     """Parse the settings of each VLAN."""
     found: list[_Settings] = []
     for line in sheet.block.lines:
@@ -62,7 +69,7 @@ def _settings(sheet: Sheet) -> None:
         elif own := _OWN.match(line.text):
             found[-1].querier = own["state"] == "Enable"
         elif interval := _INTERVAL.match(line.text):
-            found[-1].interval_s = number(interval["seconds"])
+            found[-1].interval_s = parse_float(interval["seconds"])
         sheet.at(line)
     for settings in found:
         if settings.on is None and settings.querier is None:
@@ -84,7 +91,7 @@ _QUERIERS = r"^\s*(?:VLAN|VSI)\s+Querier-state\b"
 _QUERIER_ROW = re.compile(rf"^\s*(?P<vlan>\S+)\s+(?P<state>Enable|Disable)(?:\s+(?P<address>{ADDRESS}|--))?$")
 
 
-def _queriers(sheet: Sheet) -> None:
+def _queriers(sheet: ParseContext) -> None:
     """Parse one row per VLAN, with the state and address of the switch's own querier."""
     family = _family(sheet)
     for line in sheet.block.lines:
@@ -133,7 +140,7 @@ class _Table:
     members: dict[tuple[str, str, str], tuple[Line, list[str]]] = field(default_factory=dict)
 
 
-def _ports(sheet: Sheet) -> None:
+def _ports(sheet: ParseContext) -> None:
     """Parse port lists. Ports under a VLAN are router ports, and ports under a group are members."""
     table = _Table()
     for line in sheet.block.lines:
@@ -180,7 +187,7 @@ def _member(table: _Table, line: Line, port: str) -> None:
     table.members.setdefault((table.vlan, table.group, table.source), (line, []))[1].append(port)
 
 
-def _add_ports(sheet: Sheet, table: _Table) -> None:
+def _add_ports(sheet: ParseContext, table: _Table) -> None:
     family, where = _family(sheet), sheet.block.host
     if any(":" in group for _, group, _ in table.members):
         family = Family.MLD
@@ -204,7 +211,7 @@ _VERSION = re.compile(r"^\s*(?:Current )?(?:IGMP|MLD) version(?: is|:) (?P<versi
 _QUERY_INTERVAL = re.compile(r"^\s*Value of query interval for (?:IGMP|MLD).*: (?P<seconds>\d{1,6})")
 
 
-def _interfaces(sheet: Sheet) -> None:
+def _interfaces(sheet: ParseContext) -> None:
     """Parse the section of each router interface."""
     name, version = "", None
     interval_s: float | None = None
@@ -212,9 +219,9 @@ def _interfaces(sheet: Sheet) -> None:
         if begun := _NAME.match(line.text):
             name, version, interval_s = begun["name"], None, None
         elif transport := _VERSION.match(line.text):
-            version = whole(transport["version"])
+            version = parse_int(transport["version"])
         elif every := _QUERY_INTERVAL.match(line.text):
-            interval_s = number(every["seconds"])
+            interval_s = parse_float(every["seconds"])
         elif querier := _QUERIER.match(line.text):
             at, family = sheet.at(line), Family(querier["family"])
             vlan = vlan_of(re.sub(r"(?i)^vlan(?:if|-interface)", "Vlan", name))
@@ -239,9 +246,9 @@ def _interfaces(sheet: Sheet) -> None:
         sheet.at(line)
 
 
-SHAPES = (
-    shape("display igmp snooping (Huawei)", _SETTINGS, _settings),
-    shape("display igmp snooping querier (Huawei)", _QUERIERS, _queriers),
-    shape("display igmp snooping router-port, group (Huawei, H3C)", _PORTS, _ports),
-    shape("display igmp interface (Huawei, H3C)", _INTERFACES, _interfaces),
+FORMATS = (
+    define_format("display igmp snooping (Huawei)", _SETTINGS, _settings),
+    define_format("display igmp snooping querier (Huawei)", _QUERIERS, _queriers),
+    define_format("display igmp snooping router-port, group (Huawei, H3C)", _PORTS, _ports),
+    define_format("display igmp interface (Huawei, H3C)", _INTERFACES, _interfaces),
 )

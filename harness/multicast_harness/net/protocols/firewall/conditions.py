@@ -35,7 +35,7 @@ class Field(Enum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Within:
+class RangeCondition:
     """Matches if a number is in one of the inclusive ranges or, when negated, in none of them.
 
     It never matches if the packet lacks the field. ``bits`` is a mask applied before the comparison.
@@ -54,7 +54,7 @@ class Within:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Named:
+class NameCondition:
     """Matches one of the names or, when negated, none of them. A trailing ``*`` makes a name a prefix."""
 
     field: Field
@@ -75,13 +75,13 @@ class Named:
 class AnyOf:
     """Matches if all conditions of any one option match. ``negated`` inverts the result."""
 
-    options: tuple[tuple[Within | Named, ...], ...]
+    options: tuple[tuple[RangeCondition | NameCondition, ...], ...]
     negated: bool = False
 
 
-Condition = Within | Named | AnyOf
+Condition = RangeCondition | NameCondition | AnyOf
 
 
-def exactly(asked: Field, *numbers: int, negated: bool = False) -> Within:
+def exactly(asked: Field, *numbers: int, negated: bool = False) -> RangeCondition:
     """Return a condition that matches any of the given numbers."""
-    return Within(field=asked, ranges=tuple((number, number) for number in numbers), negated=negated)
+    return RangeCondition(field=asked, ranges=tuple((number, number) for number in numbers), negated=negated)

@@ -17,7 +17,7 @@ _ETHERTYPE_IPV4 = b"\x08\x00"
 _IPV4_HEADER, _IPV6_HEADER, _FRAGMENT_HEADER = 20, 40, 8
 
 
-def packet_in(frame: bytes) -> Packet:
+def packet_from_frame(frame: bytes) -> Packet:
     """Return the packet for an Ethernet frame that carries IGMP or MLD."""
     if frame[12:14] == _ETHERTYPE_IPV4:
         header = 14 + (frame[14] & 0x0F) * 4
@@ -43,7 +43,7 @@ def packet_in(frame: bytes) -> Packet:
     )
 
 
-def datagram_of(
+def udp_packet(
     source: Address,
     destination: Address,
     port: int,

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Protocol
 
 from multicast_harness.net.protocols.firewall.packet import Direction, OwnAddress, Packet
 from multicast_harness.net.protocols.firewall.rules import (
+    FirewallVerdict,
     Ruleset,
-    Ruling,
     Tables,
     UnsupportedRuleError,
     loops,
@@ -59,12 +59,12 @@ class HostFirewall:
             raise UnsupportedRuleError(found[0])
         return cls(ruleset, addresses)
 
-    def rule(self, direction: Direction, packet: Packet) -> Ruling:
+    def evaluate(self, direction: Direction, packet: Packet) -> FirewallVerdict:
         """Return whether a packet passes, and which rule or policy decided.
 
         When an outgoing packet is dropped, the send call fails with EPERM.
         """
-        return self._ruleset.rule(direction, packet, self._addresses)
+        return self._ruleset.evaluate(direction, packet, self._addresses)
 
 
 def problems(commands: Sequence[Command]) -> tuple[str, ...]:

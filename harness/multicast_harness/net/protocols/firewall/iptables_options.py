@@ -13,8 +13,8 @@ from multicast_harness.net.protocols.firewall.conditions import (
     AnyOf,
     Condition,
     Field,
-    Named,
-    Within,
+    NameCondition,
+    RangeCondition,
     exactly,
 )
 from multicast_harness.net.protocols.firewall.names import (
@@ -324,7 +324,7 @@ class _Reader:
     def _take_interface(self, option: str, word: str) -> None:
         match_field = Field.IN_INTERFACE if option == "-i" else Field.OUT_INTERFACE
         name = word[:-1] + "*" if word.endswith("+") else word
-        self._basic[option[1]] = Named(field=match_field, names=(name,), negated=self._negated)
+        self._basic[option[1]] = NameCondition(field=match_field, names=(name,), negated=self._negated)
         self._spec.asks_in |= option == "-i"
         self._spec.asks_out |= option == "-o"
 
@@ -398,8 +398,8 @@ class _Reader:
             case _:
                 return self._ports(option, value) if self._has_ports(option) else self._numbers(option, value)
 
-    def _named(self, match_field: Field, names: tuple[str, ...]) -> Named:
-        return Named(field=match_field, names=names, negated=self._negated)
+    def _named(self, match_field: Field, names: tuple[str, ...]) -> NameCondition:
+        return NameCondition(field=match_field, names=names, negated=self._negated)
 
     def _states(self, option: str, value: str) -> Condition:
         """Parse a state list. ``--ctstate`` also accepts DNAT and SNAT as alternatives (xt_conntrack.c)."""
@@ -409,8 +409,8 @@ class _Reader:
             return self._named(Field.STATE, tuple(_one_of(word, _STATES) for word in words))
         states = tuple(_one_of(word, _STATES) for word in words if word.lower() not in translated)
         options = (
-            (Named(field=Field.STATE, names=states),),
-            (Named(field=Field.TRANSLATED, names=translated),),
+            (NameCondition(field=Field.STATE, names=states),),
+            (NameCondition(field=Field.TRANSLATED, names=translated),),
         )
         return AnyOf(options=options)
 
@@ -419,16 +419,16 @@ class _Reader:
         ranges = tuple(number_range(word, ":", SERVICES, 0xFFFF) for word in words)
         if option == "--ports":
             both = (Field.SOURCE_PORT, Field.DESTINATION_PORT)
-            either = tuple((Within(field=match_field, ranges=ranges),) for match_field in both)
+            either = tuple((RangeCondition(field=match_field, ranges=ranges),) for match_field in both)
             return AnyOf(options=either, negated=self._negated)
         match_field = Field.SOURCE_PORT if option.startswith("--s") else Field.DESTINATION_PORT
-        return Within(field=match_field, ranges=ranges, negated=self._negated)
+        return RangeCondition(field=match_field, ranges=ranges, negated=self._negated)
 
-    def _mark_condition(self, value: str) -> Within:
+    def _mark_condition(self, value: str) -> RangeCondition:
         word, _, mask = value.partition("/")
         bits = number(mask, {}, _ALL_BITS) if mask else _ALL_BITS
         wanted = number(word, {}, _ALL_BITS)
-        return Within(field=Field.MARK, ranges=((wanted, wanted),), negated=self._negated, bits=bits)
+        return RangeCondition(field=Field.MARK, ranges=((wanted, wanted),), negated=self._negated, bits=bits)
 
     def _kinds(self, option: str, value: str) -> Condition:
         """Parse an addrtype match. For IPv6, all listed types must match (xt_addrtype.c, match_type6)."""
@@ -440,7 +440,7 @@ class _Reader:
             raise ValueError(value)
         alternatives = ((name, "local") if name == "unicast" else (name,) for name in names)
         return AnyOf(
-            options=(tuple(Named(field=match_field, names=accepted) for accepted in alternatives),),
+            options=(tuple(NameCondition(field=match_field, names=accepted) for accepted in alternatives),),
             negated=self._negated,
         )
 
@@ -462,14 +462,14 @@ class _Reader:
     def _numbers(self, option: str, value: str) -> Condition:
         name, _, how = option[2:].partition("-")
         if name == "length":
-            return Within(
+            return RangeCondition(
                 field=Field.LENGTH, ranges=(number_range(value, ":", {}, 0xFFFF),), negated=self._negated
             )
         if name == "mark":
             return self._mark_condition(value)
         hops = number(value, {}, 255)
         low, high = {"eq": (hops, hops), "lt": (0, hops - 1), "gt": (hops + 1, 255)}[how]
-        return Within(field=Field.HOPS, ranges=((low, high),), negated=self._negated)
+        return RangeCondition(field=Field.HOPS, ranges=((low, high),), negated=self._negated)
 
 
 def _parse_mark(option: str, word: str) -> tuple[int, int]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from ipaddress import IPv4Network, IPv6Network
 
-from multicast_harness.net.protocols.firewall.conditions import Field, Within
+from multicast_harness.net.protocols.firewall.conditions import Field, RangeCondition
 
 PROTOCOLS = {
     "hopopt": 0,
@@ -140,7 +140,7 @@ def address_range(word: str, version: int) -> tuple[int, int]:
     return int(network.network_address), int(network.broadcast_address)
 
 
-def addresses(asked: Field, words: list[str], version: int, *, negated: bool = False) -> Within:
+def addresses(asked: Field, words: list[str], version: int, *, negated: bool = False) -> RangeCondition:
     """Return a condition that matches the given addresses, prefixes and ranges."""
     ranges = tuple(address_range(word, version) for word in words)
-    return Within(field=asked, ranges=ranges, negated=negated)
+    return RangeCondition(field=asked, ranges=ranges, negated=negated)

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from multicast_harness.net.protocols.firewall.nft_rules import Sets, read_rule
-from multicast_harness.net.protocols.firewall.nft_statements import Statement, shown, statements
+from multicast_harness.net.protocols.firewall.nft_statements import Statement, join_tokens, statements
 from multicast_harness.net.protocols.firewall.rules import Chain, Tables, UnsupportedRuleError
 
 _PRIORITIES = {"raw": -300, "mangle": -150, "dstnat": -100, "filter": 0, "security": 50, "srcnat": 100}
@@ -148,7 +148,7 @@ class Nft:
                 case ["comment", _] | []:
                     pass
                 case _:
-                    raise _unsupported(shown(part), statement)
+                    raise _unsupported(join_tokens(part), statement)
 
     def _rule(self, statement: Statement) -> None:
         chain, words = self._find(statement), list(statement.words)
@@ -188,4 +188,4 @@ def _priority(words: list[str], statement: Statement) -> int:
     try:
         return sum(int(part) for part in parts)
     except ValueError:
-        raise _unsupported(f"priority {shown(words)}", statement) from None
+        raise _unsupported(f"priority {join_tokens(words)}", statement) from None

@@ -16,8 +16,8 @@ from multicast_harness.net.protocols.firewall.conditions import (
     AnyOf,
     Condition,
     Field,
-    Named,
-    Within,
+    NameCondition,
+    RangeCondition,
     exactly,
 )
 from multicast_harness.net.protocols.firewall.names import (
@@ -29,7 +29,7 @@ from multicast_harness.net.protocols.firewall.names import (
     address_range,
     number_range,
 )
-from multicast_harness.net.protocols.firewall.nft_statements import Statement, shown, unquoted
+from multicast_harness.net.protocols.firewall.nft_statements import Statement, join_tokens, unquoted
 from multicast_harness.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, AddressType, State
 from multicast_harness.net.protocols.firewall.rules import Action, FirewallRule, UnsupportedRuleError
 
@@ -58,25 +58,25 @@ class Selector:
     """A packet field, its implicit dependencies, and how its values are parsed (as numbers or names)."""
 
     field: Field
-    needs: tuple[Within, ...] = ()
+    needs: tuple[RangeCondition, ...] = ()
     ranges: Callable[[str], Range] | None = None
     names: dict[str, str] | None = None
     """For named values, maps each token to its canonical name. If empty, tokens are used unchanged."""
     limit: int = 0
     shift: int = 0
 
-    def condition(self, words: Sequence[str], *, negated: bool = False) -> Within | Named:
+    def condition(self, words: Sequence[str], *, negated: bool = False) -> RangeCondition | NameCondition:
         """Return a condition that matches any of the values. Raises ValueError with an invalid token."""
         if self.ranges is not None:
             found = tuple(self.range(word) for word in words)
-            return Within(field=self.field, ranges=found, negated=negated)
+            return RangeCondition(field=self.field, ranges=found, negated=negated)
         names = self.names or {}
         known = []
         for word in words:
             if names and unquoted(word) not in names:
                 raise ValueError(word)
             known.append(names.get(unquoted(word), unquoted(word)))
-        return Named(field=self.field, names=tuple(known), negated=negated)
+        return NameCondition(field=self.field, names=tuple(known), negated=negated)
 
     def range(self, word: str) -> Range:
         """Parse a token into an inclusive numeric range."""
@@ -96,7 +96,9 @@ def _numbers(names: dict[str, int], limit: int) -> Callable[[str], Range]:
     return lambda word: number_range(word, "-", names, limit)
 
 
-def _numeric(match_field: Field, limit: int, needs: tuple[Within, ...] = (), **names: int) -> Selector:
+def _numeric(
+    match_field: Field, limit: int, needs: tuple[RangeCondition, ...] = (), **names: int
+) -> Selector:
     return Selector(field=match_field, needs=needs, ranges=_numbers(names, limit), limit=limit)
 
 
@@ -309,7 +311,7 @@ class _RuleReader:
                 return _SELECTORS[name], name
         return None, " ".join((word, *self._words[:1])) if word in _STARTERS else word
 
-    def _require(self, need: Within) -> None:
+    def _require(self, need: RangeCondition) -> None:
         family = _IP_VERSIONS.get(self._statement.family)
         if need.field is Field.VERSION and family is not None:
             if not need.holds(family):
@@ -326,7 +328,7 @@ class _RuleReader:
         of_protocol = [
             condition
             for condition in self._conditions
-            if isinstance(condition, Within) and condition.field is Field.PROTOCOL
+            if isinstance(condition, RangeCondition) and condition.field is Field.PROTOCOL
         ]
         return any(
             not any(condition.holds(number) for number in (ICMP, IGMP, ICMPV6)) for condition in of_protocol
@@ -337,7 +339,7 @@ class _RuleReader:
         if words[0] == "meta":
             words.pop(0)
         if words[:2] != ["mark", "set"] or len(words) < 3:
-            self._unknown(shown(words[:2]))
+            self._unknown(join_tokens(words[:2]))
             return
         del self._words[: 2 if word == "mark" else 3]
         try:
@@ -424,13 +426,13 @@ def _split(words: Sequence[str], *, keep_dots: bool = False) -> list[list[str]]:
 
 def _concatenated_conditions(
     selectors: Sequence[Selector], words: Sequence[str]
-) -> tuple[Within | Named, ...]:
+) -> tuple[RangeCondition | NameCondition, ...]:
     if len(words) != len(selectors):
         raise ValueError(" . ".join(words))
     return tuple(selector.condition([word]) for selector, word in zip(selectors, words, strict=True))
 
 
-def _comparison_condition(selector: Selector, operator: str, word: str) -> Within:
+def _comparison_condition(selector: Selector, operator: str, word: str) -> RangeCondition:
     if selector.ranges is None:
         raise ValueError(word)
     value, high = selector.range(word)
@@ -443,4 +445,4 @@ def _comparison_condition(selector: Selector, operator: str, word: str) -> Withi
         ">=": (value, selector.limit),
     }
     low, high = ends[operator]
-    return Within(field=selector.field, ranges=((low, high + selector.shift),))
+    return RangeCondition(field=selector.field, ranges=((low, high + selector.shift),))

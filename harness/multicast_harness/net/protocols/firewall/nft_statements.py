@@ -93,7 +93,7 @@ class _Reader:
             start -= 1
         while end < len(self._words) and self._words[end] not in _ENDS:
             end += 1
-        return shown(self._words[start:end])
+        return join_tokens(self._words[start:end])
 
     def _next(self) -> str:
         if self._at >= len(self._words):
@@ -174,7 +174,7 @@ class _Reader:
 
     def _statement(self, verb: str, kind: str, place: tuple[str, str, str], words: list[str]) -> Statement:
         family, table, name = place
-        text = f"nft {verb} {kind} {family} {table} {name} {shown(words)}".rstrip()
+        text = f"nft {verb} {kind} {family} {table} {name} {join_tokens(words)}".rstrip()
         return Statement(
             verb=verb, kind=kind, family=family, table=table, name=name, words=tuple(words), text=text
         )
@@ -231,6 +231,6 @@ class _Reader:
         yield self._statement("add", "chain", place, base)
 
 
-def shown(words: list[str]) -> str:
+def join_tokens(words: list[str]) -> str:
     """Join tokens with conventional spacing for display."""
     return re.sub(r" ([,;])", r"\1", " ".join(words))

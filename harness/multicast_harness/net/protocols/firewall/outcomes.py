@@ -11,13 +11,19 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness.net.protocols.firewall.conditions import AnyOf, Condition, Field, Named, Within
+from multicast_harness.net.protocols.firewall.conditions import (
+    AnyOf,
+    Condition,
+    Field,
+    NameCondition,
+    RangeCondition,
+)
 from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP, UDP, Direction, Packet
-from multicast_harness.net.protocols.firewall.rules import Action, Chain, FirewallRule, Passage, Ruleset
+from multicast_harness.net.protocols.firewall.rules import Action, Chain, FirewallRule, PacketState, Ruleset
 
 ANYTHING = "anything"
 """Marker in a rule's ``unsupported`` list for a rule that could have any effect."""
-MOST_RULES = 200_000
+MAX_RULES = 200_000
 """Maximum number of rules evaluated per packet. Repeated jumps between chains can take exponential time."""
 _PROTOCOLS = (IGMP, UDP, ICMPV6)
 _HOOKS = {Direction.IN: ("prerouting", "input"), Direction.OUT: ("output", "postrouting")}
@@ -67,7 +73,7 @@ def outcome(ruleset: Ruleset, packet: Packet, direction: Direction = Direction.I
     walk = _Walk(packet, direction)
     maybe = ""
     for hook in _HOOKS[direction]:
-        for chain, chains in ruleset.bases(packet.version, hook):
+        for chain, chains in ruleset.base_chains(packet.version, hook):
             passes, drops = walk.pass_base(chain, chains)
             if not passes:
                 return PacketOutcome(passes=False, by=drops or "")
@@ -79,10 +85,10 @@ class _Walk:
     """Follows one packet along all of its possible paths through a ruleset at once."""
 
     def __init__(self, packet: Packet, direction: Direction) -> None:
-        self._passage = Passage(direction, packet, ())
+        self._passage = PacketState(direction, packet, ())
         self._uncertain_fields: set[Field] = set()
         """Fields whose value is uncertain because a rule may have modified them."""
-        self._left = MOST_RULES
+        self._left = MAX_RULES
         self._accepts = False
         self._drops: str | None = None
 
@@ -144,7 +150,7 @@ class _Walk:
         elif rule.action is Action.SET_MARK:
             self._passage.set_mark(*rule.mark)
         else:
-            self._passage.leave_untracked()
+            self._passage.disable_tracking()
 
     def _do_unknown(self, rule: FirewallRule) -> bool:
         """Account for an unknown action, and return whether it may return from the chain."""
@@ -172,7 +178,7 @@ class _Walk:
             if isinstance(condition, AnyOf)
             else {condition.field}
         )
-        return None if fields & self._uncertain_fields else self._passage.meets(condition)
+        return None if fields & self._uncertain_fields else self._passage.matches(condition)
 
 
 def _is_match(word: str, rule: FirewallRule) -> bool:
@@ -189,7 +195,7 @@ def _assumed(word: str, text: str) -> bool | None:
     return next(found, None)
 
 
-def named_origins(
+def matched_interfaces_and_sources(
     ruleset: Ruleset, version: int, direction: Direction = Direction.IN
 ) -> tuple[tuple[str, ...], tuple[tuple[int, int], ...]]:
     """Return the interfaces and source ranges that the rules for a direction distinguish."""
@@ -198,7 +204,7 @@ def named_origins(
     sources: dict[tuple[int, int], None] = {}
     seen: set[int] = set()
     waiting = [
-        (chain, chains) for hook in _HOOKS[direction] for chain, chains in ruleset.bases(version, hook)
+        (chain, chains) for hook in _HOOKS[direction] for chain, chains in ruleset.base_chains(version, hook)
     ]
     for chain, chains in waiting:
         if id(chain) in seen:
@@ -208,14 +214,14 @@ def named_origins(
             if rule.target in chains:
                 waiting.append((chains[rule.target], chains))
             for condition in _individual_conditions(rule):
-                if condition.field is by_interface and isinstance(condition, Named):
+                if condition.field is by_interface and isinstance(condition, NameCondition):
                     interfaces.update(dict.fromkeys(condition.names))
-                elif condition.field is Field.SOURCE and isinstance(condition, Within):
+                elif condition.field is Field.SOURCE and isinstance(condition, RangeCondition):
                     sources.update(dict.fromkeys(condition.ranges))
     return tuple(interfaces), tuple(sources)
 
 
-def _individual_conditions(rule: FirewallRule) -> Iterator[Within | Named]:
+def _individual_conditions(rule: FirewallRule) -> Iterator[RangeCondition | NameCondition]:
     """Yield the individual conditions of a rule, unless its protocol excludes queries and datagrams."""
     protocols = [
         condition

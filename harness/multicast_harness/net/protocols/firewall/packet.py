@@ -104,7 +104,7 @@ class Packet:
         return State.NEW
 
 
-def kind_of(address: Address, own: Sequence[OwnAddress]) -> AddressType:
+def address_type(address: Address, own: Sequence[OwnAddress]) -> AddressType:
     """Return the type of an address for a host that has the addresses ``own`` on its interface."""
     if address.is_multicast:
         return AddressType.MULTICAST
@@ -128,7 +128,7 @@ def kind_of(address: Address, own: Sequence[OwnAddress]) -> AddressType:
 def link_type(packet: Packet, direction: Direction, own: Sequence[OwnAddress]) -> LinkType:
     """Return the frame type that rules see. It is not yet determined for outgoing packets."""
     if direction is Direction.IN:
-        kind = kind_of(packet.destination, own)
+        kind = address_type(packet.destination, own)
         if kind is AddressType.MULTICAST:
             return LinkType.MULTICAST
         if kind is AddressType.BROADCAST:

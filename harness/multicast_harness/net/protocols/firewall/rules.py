@@ -24,7 +24,7 @@ from multicast_harness.net.protocols.firewall.packet import (
     OwnAddress,
     Packet,
     State,
-    kind_of,
+    address_type,
     link_type,
 )
 
@@ -87,7 +87,7 @@ class FirewallRule:
         return self.conditions, self.action, self.target, self.mark, self.unsupported, self.comment
 
     @property
-    def can_matter(self) -> bool:
+    def is_relevant(self) -> bool:
         """Whether the rule can match a packet in a simulated network and has an effect when it does."""
         if self.action is Action.NOTHING:
             return False
@@ -120,14 +120,14 @@ Tables = dict[tuple[str, str], dict[str, Chain]]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Ruling:
+class FirewallVerdict:
     """Whether a packet passes, and the text of the deciding rule or policy (empty if none decided)."""
 
     passes: bool
     by: str = ""
 
 
-class Passage:
+class PacketState:
     """The current field values of a packet as it traverses the hooks. Missing fields are None."""
 
     def __init__(self, direction: Direction, packet: Packet, own: Sequence[OwnAddress]) -> None:
@@ -151,13 +151,13 @@ class Passage:
             Field.LENGTH: packet.size,
             Field.MARK: 0,
             Field.LINK_TYPE: link_type(packet, direction, own).value,
-            Field.SOURCE_KIND: kind_of(packet.source, own).value,
-            Field.DESTINATION_KIND: kind_of(packet.destination, own).value,
+            Field.SOURCE_KIND: address_type(packet.source, own).value,
+            Field.DESTINATION_KIND: address_type(packet.destination, own).value,
             Field.IN_INTERFACE: packet.interface if incoming else "",
             Field.OUT_INTERFACE: "" if incoming else packet.interface,
         }
 
-    def piece(self, number: int) -> Passage:
+    def fragment(self, number: int) -> PacketState:
         """Return one fragment of the packet. Each has a separate size, and only the first has ports.
 
         In later IPv4 fragments, the port offsets contain payload, which is zero in simulated datagrams. For
@@ -174,7 +174,7 @@ class Passage:
             piece.values[Field.DESTINATION_PORT_BYTES] = 0
         return piece
 
-    def take_over(self, piece: Passage) -> None:
+    def reassemble(self, piece: PacketState) -> None:
         """Reassemble the packet, keeping the changes that rules made to the first fragment."""
         self.tracked = piece.tracked
         self.values[Field.MARK] = piece.values[Field.MARK]
@@ -187,7 +187,7 @@ class Passage:
         known = self.tracked and state is not State.INVALID and state is not State.UNTRACKED
         self.values[Field.TRANSLATED] = "" if known else None
 
-    def meets(self, condition: Condition) -> bool:
+    def matches(self, condition: Condition) -> bool:
         """Return whether the packet matches a condition."""
         if isinstance(condition, AnyOf):
             met = any(
@@ -202,7 +202,7 @@ class Passage:
         assert isinstance(old, int)
         self.values[Field.MARK] = old & ~bits ^ value
 
-    def leave_untracked(self) -> None:
+    def disable_tracking(self) -> None:
         """Exempt the packet from connection tracking."""
         self.tracked = False
         self.values[Field.STATE] = State.UNTRACKED.value
@@ -229,10 +229,12 @@ class Ruleset:
                 found.sort(key=lambda base: (base[0].priority, -base[0].born))
                 self._bases[version, hook] = tuple(found)
 
-    def rule(self, direction: Direction, packet: Packet, own: Sequence[OwnAddress] = ()) -> Ruling:
+    def evaluate(
+        self, direction: Direction, packet: Packet, own: Sequence[OwnAddress] = ()
+    ) -> FirewallVerdict:
         """Return the verdict for a packet on a host that has the addresses ``own``."""
-        whole, by = Passage(direction, packet, own), ""
-        pieces = tuple(whole.piece(number) for number in range(len(packet.fragments)))
+        whole, by = PacketState(direction, packet, own), ""
+        pieces = tuple(whole.fragment(number) for number in range(len(packet.fragments)))
         for hook in _HOOKS[direction]:
             in_pieces = (
                 pieces and hook in _SEE_FRAGMENTS[packet.version] and not self._uses_conntrack[packet.version]
@@ -243,22 +245,22 @@ class Ruleset:
                     return ruling
                 by = ruling.by or by
             if in_pieces:
-                whole.take_over(pieces[0])
-        return Ruling(passes=True, by=by)
+                whole.reassemble(pieces[0])
+        return FirewallVerdict(passes=True, by=by)
 
-    def _pass_hook(self, hook: str, version: int, passage: Passage) -> Ruling:
+    def _pass_hook(self, hook: str, version: int, passage: PacketState) -> FirewallVerdict:
         by = ""
         for chain, chains in self._bases[version, hook]:
             passage.enter(chain)
             ruling = _walk(chain, chains, passage)
             if ruling is None:
-                ruling = Ruling(passes=chain.accepts, by=chain.policy_text)
+                ruling = FirewallVerdict(passes=chain.accepts, by=chain.policy_text)
             if not ruling.passes:
                 return ruling
             by = ruling.by or by
-        return Ruling(passes=True, by=by)
+        return FirewallVerdict(passes=True, by=by)
 
-    def bases(self, version: int, hook: str) -> tuple[tuple[Chain, dict[str, Chain]], ...]:
+    def base_chains(self, version: int, hook: str) -> tuple[tuple[Chain, dict[str, Chain]], ...]:
         """Return a hook's base chains in evaluation order, each paired with the chains of its table."""
         return self._bases[version, hook]
 
@@ -270,14 +272,14 @@ class Ruleset:
                 yield from _reachable(chain, chains, seen)
 
 
-def _walk(chain: Chain, chains: dict[str, Chain], passage: Passage) -> Ruling | None:
+def _walk(chain: Chain, chains: dict[str, Chain], passage: PacketState) -> FirewallVerdict | None:
     """Return a chain's verdict, or None if it ends or returns without one."""
     for rule in chain.rules:
-        if not all(passage.meets(condition) for condition in rule.conditions):
+        if not all(passage.matches(condition) for condition in rule.conditions):
             continue
         match rule.action:
             case Action.ACCEPT | Action.DROP:
-                return Ruling(passes=rule.action is Action.ACCEPT, by=rule.text)
+                return FirewallVerdict(passes=rule.action is Action.ACCEPT, by=rule.text)
             case Action.RETURN:
                 return None
             case Action.JUMP:
@@ -287,7 +289,7 @@ def _walk(chain: Chain, chains: dict[str, Chain], passage: Passage) -> Ruling | 
             case Action.GOTO:
                 return _walk(chains[rule.target], chains, passage)
             case Action.NO_TRACKING:
-                passage.leave_untracked()
+                passage.disable_tracking()
             case Action.SET_MARK:
                 passage.set_mark(*rule.mark)
             case Action.NOTHING | Action.UNKNOWN:
@@ -339,7 +341,7 @@ def _reachable(chain: Chain, chains: dict[str, Chain], seen: set[int]) -> Iterat
         return
     seen.add(id(chain))
     for rule in chain.rules:
-        if rule.can_matter:
+        if rule.is_relevant:
             yield rule
             if rule.action in (Action.JUMP, Action.GOTO) and rule.target in chains:
                 yield from _reachable(chains[rule.target], chains, seen)

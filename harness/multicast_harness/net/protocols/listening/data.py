@@ -12,45 +12,45 @@ from enum import Enum
 from ipaddress import IPv4Address, IPv6Address
 
 from multicast_harness.net.protocols.listening.events import (
-    DamagedHeard,
-    DataBegan,
     Event,
-    Left,
-    NobodyAsks,
+    GroupLeft,
+    GroupReported,
+    MalformedReceived,
+    MembershipExpired,
     QuerierChanged,
-    QueryHeard,
-    RanOut,
-    Reported,
-    RouterHeard,
+    QuerierTimedOut,
+    QueryReceived,
+    RouterSeen,
+    StreamStarted,
 )
 from multicast_harness.net.protocols.listening.summary import Summary
 
 Data = str | int | float | bool | None | list["Data"] | dict[str, "Data"]
 
 _EVENT_NAMES: dict[type[Event], str] = {
-    QueryHeard: "query-heard",
+    QueryReceived: "query-heard",
     QuerierChanged: "querier-changed",
-    NobodyAsks: "nobody-asks",
-    Reported: "reported",
-    Left: "left",
-    RanOut: "ran-out",
-    RouterHeard: "router-heard",
-    DataBegan: "data-began",
-    DamagedHeard: "damaged-heard",
+    QuerierTimedOut: "nobody-asks",
+    GroupReported: "reported",
+    GroupLeft: "left",
+    MembershipExpired: "ran-out",
+    RouterSeen: "router-heard",
+    StreamStarted: "data-began",
+    MalformedReceived: "damaged-heard",
 }
 """The values of the ``event`` key. They are part of the JSON format and must not change."""
 
 
-def of_event(event: Event) -> dict[str, Data]:
+def event_to_data(event: Event) -> dict[str, Data]:
     """Convert an event. The ``event`` key contains its kind, for example ``query-heard``."""
     return {"event": _EVENT_NAMES[type(event)], **_fields(event)}
 
 
-def of_summary(summary: Summary) -> dict[str, Data]:
+def summary_to_data(summary: Summary) -> dict[str, Data]:
     """Convert a summary. Its ``event`` key is ``summary``, so that it can follow a stream of events."""
     return {
         "event": "summary",
-        "querier_heard": summary.heard_a_querier,
+        "querier_heard": summary.saw_querier,
         **_fields(summary),
         "flooded": [_to_data(stream) for stream in summary.flooded],
     }

@@ -14,7 +14,7 @@ from multicast_harness.net.wire.membership import Address, Query
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Happened:
+class ListenerEvent:
     """The fields common to all events."""
 
     at_s: float
@@ -23,7 +23,7 @@ class Happened:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class QueryHeard(Happened):
+class QueryReceived(ListenerEvent):
     """A query was received. ``silence_s`` is the time since the last general query, if that timed out."""
 
     source: Address
@@ -36,7 +36,7 @@ class QueryHeard(Happened):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class QuerierChanged(Happened):
+class QuerierChanged(ListenerEvent):
     """The elected querier changed. None means that there is no querier."""
 
     before: Address | None
@@ -45,7 +45,7 @@ class QuerierChanged(Happened):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class NobodyAsks(Happened):
+class QuerierTimedOut(ListenerEvent):
     """No general query was received within the other querier present interval, ``for_s``."""
 
     for_s: float
@@ -54,7 +54,7 @@ class NobodyAsks(Happened):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Reported(Happened):
+class GroupReported(ListenerEvent):
     """A host reported a group. ``sources`` is None for all sources. ``again`` marks a repeated report."""
 
     group: Address
@@ -67,7 +67,7 @@ class Reported(Happened):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Left(Happened):
+class GroupLeft(ListenerEvent):
     """A host left a group."""
 
     group: Address
@@ -77,7 +77,7 @@ class Left(Happened):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class RanOut(Happened):
+class MembershipExpired(ListenerEvent):
     """A group aged out after ``for_s`` without a report. ``asked`` is true if it was queried meanwhile."""
 
     group: Address
@@ -88,7 +88,7 @@ class RanOut(Happened):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class RouterHeard(Happened):
+class RouterSeen(ListenerEvent):
     """A router sent its first PIM hello, or a goodbye (``hold_time_s`` is 0)."""
 
     router: Address
@@ -96,7 +96,7 @@ class RouterHeard(Happened):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class DataBegan(Happened):
+class StreamStarted(ListenerEvent):
     """The first packet from a source to a group.
 
     ``asked`` is whether this host is a member, or None if that is unknown.
@@ -110,7 +110,7 @@ class DataBegan(Happened):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class DamagedHeard(Happened):
+class MalformedReceived(ListenerEvent):
     """The first malformed message with this kind of error."""
 
     why: str
@@ -118,13 +118,13 @@ class DamagedHeard(Happened):
 
 
 Event = (
-    QueryHeard
+    QueryReceived
     | QuerierChanged
-    | NobodyAsks
-    | Reported
-    | Left
-    | RanOut
-    | RouterHeard
-    | DataBegan
-    | DamagedHeard
+    | QuerierTimedOut
+    | GroupReported
+    | GroupLeft
+    | MembershipExpired
+    | RouterSeen
+    | StreamStarted
+    | MalformedReceived
 )

@@ -10,30 +10,30 @@ import math
 from collections.abc import Iterator
 from typing import assert_never
 
-from multicast_harness.net.protocols.dialect import Dialect, of_the_link
+from multicast_harness.net.protocols.dialect import Dialect, is_link_local_group
 from multicast_harness.net.protocols.listening.events import (
-    DamagedHeard,
-    DataBegan,
     Event,
-    Left,
-    NobodyAsks,
+    GroupLeft,
+    GroupReported,
+    MalformedReceived,
+    MembershipExpired,
     QuerierChanged,
-    QueryHeard,
-    RanOut,
-    Reported,
-    RouterHeard,
+    QuerierTimedOut,
+    QueryReceived,
+    RouterSeen,
+    StreamStarted,
 )
 from multicast_harness.net.protocols.listening.frames import Vlans
 from multicast_harness.net.protocols.listening.listener import Listener
 from multicast_harness.net.protocols.listening.queriers import QUERY_INTERVAL_S
 from multicast_harness.net.protocols.listening.summary import (
     Group,
-    HeardNetwork,
-    HeardQuerier,
-    HeardRouter,
-    HeardStream,
+    NetworkSummary,
     OwnMembership,
+    QuerierSummary,
     ReportingHost,
+    RouterSummary,
+    StreamSummary,
     Summary,
 )
 from multicast_harness.net.wire.membership import Address
@@ -45,47 +45,47 @@ _SHOWN_LINES = 50
 """Maximum number of lines per summary section. The JSON output is complete."""
 
 
-def seconds(value: float) -> str:
+def format_duration(value: float) -> str:
     """Format a duration, for example ``130 s``, ``128.1 s`` or ``infinite``."""
     return f"{round(value, 1):.10g} s" if math.isfinite(value) else "infinite"
 
 
-def moment(value: float) -> str:
+def format_time(value: float) -> str:
     """Format a time since listening started, always with one decimal place, for example ``3.0 s``."""
     return f"{value:.1f} s"
 
 
-def vlan(vlans: Vlans) -> str:
+def vlan_suffix(vlans: Vlans) -> str:
     """Return a suffix such as `` in VLAN 20``, or an empty string for untagged frames."""
     return f" in VLAN {'.'.join(map(str, vlans))}" if vlans else ""
 
 
 def event_line(event: Event) -> str:
     """Format an event as one line that starts with its timestamp."""
-    return f"{event.at_s:8.1f} s  {event.dialect.name:<4}  {_describe_event(event)}{vlan(event.vlans)}"
+    return f"{event.at_s:8.1f} s  {event.dialect.name:<4}  {_describe_event(event)}{vlan_suffix(event.vlans)}"
 
 
 def _describe_event(event: Event) -> str:
     match event:
-        case QueryHeard():
+        case QueryReceived():
             text = _query(event)
         case QuerierChanged():
             text = _change(event)
-        case NobodyAsks():
-            since = "" if event.last_s is None else f" (last query at {moment(event.last_s)})"
-            text = f"no querier seen for {seconds(event.for_s)}{since}"
-        case Reported():
+        case QuerierTimedOut():
+            since = "" if event.last_s is None else f" (last query at {format_time(event.last_s)})"
+            text = f"no querier seen for {format_duration(event.for_s)}{since}"
+        case GroupReported():
             text = _report(event)
-        case Left():
+        case GroupLeft():
             where = _HERE if event.here else ""
             text = f"{event.host}{where} leaves {event.group}{_fault_suffix('the leave', event.faults)}"
-        case RanOut():
+        case MembershipExpired():
             text = _aged_out(event)
-        case RouterHeard():
+        case RouterSeen():
             text = f"PIM hello from router {event.router}: {_hold_time(event.hold_time_s)}"
-        case DataBegan():
+        case StreamStarted():
             text = _data(event)
-        case DamagedHeard():
+        case MalformedReceived():
             text = f"malformed message from {event.mac.hex(':')}: {event.why}"
         case _:
             assert_never(event)
@@ -96,16 +96,16 @@ def _fault_suffix(subject: str, faults: tuple[str, ...]) -> str:
     return f"; {subject} {', '.join(faults)}" if faults else ""
 
 
-def _query(event: QueryHeard) -> str:
+def _query(event: QueryReceived) -> str:
     query = event.query
     about = "general query" if query.group is None else f"query for {query.group}"
     if query.sources:
         about += f" and {len(query.sources)} sources"
-    details = f"v{query.version}, max response time {seconds(query.max_response_s)}"
+    details = f"v{query.version}, max response time {format_duration(query.max_response_s)}"
     if query.robustness or query.query_interval_s:
-        details += f", QRV {query.robustness}, QQIC {seconds(query.query_interval_s)}"
+        details += f", QRV {query.robustness}, QQIC {format_duration(query.query_interval_s)}"
     where = _HERE if event.here else f" ({event.mac.hex(':')})"
-    late = "" if event.silence_s is None else f"; first general query in {seconds(event.silence_s)}"
+    late = "" if event.silence_s is None else f"; first general query in {format_duration(event.silence_s)}"
     ignored = "" if event.heeded else "; hosts ignore this query"
     zero = (
         "; some switches and hosts ignore queries from the unspecified address"
@@ -124,7 +124,7 @@ def _change(event: QuerierChanged) -> str:
     return f"{event.after} replaces {event.before} as the querier: {event.why}"
 
 
-def _report(event: Reported) -> str:
+def _report(event: GroupReported) -> str:
     where = _HERE if event.here else ""
     again = "is still" if event.again else "is"
     only = "" if event.sources is None else f", only for sources {_abbreviated_list(event.sources)}"
@@ -132,15 +132,16 @@ def _report(event: Reported) -> str:
     return f"{event.host}{where} {again} a member of {event.group}{only} (v{event.version}){wrong}"
 
 
-def _aged_out(event: RanOut) -> str:
+def _aged_out(event: MembershipExpired) -> str:
     why = "although there was a query" if event.asked else "and there was no query"
     return (
-        f"the membership of {event.group} aged out: no report for {seconds(event.for_s)} (last report from "
-        f"{event.host} at {moment(event.last_s)}), {why}"
+        f"the membership of {event.group} aged out: no report for "
+        f"{format_duration(event.for_s)} (last report from "
+        f"{event.host} at {format_time(event.last_s)}), {why}"
     )
 
 
-def _data(event: DataBegan) -> str:
+def _data(event: StreamStarted) -> str:
     port = "" if event.port is None else f" port {event.port}"
     if event.here:
         return f"{event.source}{_HERE} sends to {event.group}{port}"
@@ -160,17 +161,22 @@ def _abbreviated_list(things: tuple[Address, ...] | tuple[str, ...], shown: int 
 def is_routine(event: Event) -> bool:
     """Return whether an event is hidden by default. This covers renewals and link-local groups."""
     match event:
-        case Reported(again=True, faults=()):
+        case GroupReported(again=True, faults=()):
             return True
-        case Reported(group=group) | Left(group=group) | RanOut(group=group) | DataBegan(group=group):
-            return of_the_link(group)
+        case (
+            GroupReported(group=group)
+            | GroupLeft(group=group)
+            | MembershipExpired(group=group)
+            | StreamStarted(group=group)
+        ):
+            return is_link_local_group(group)
         case _:
             return False
 
 
 def progress(listener: Listener, listened_s: float, left_s: float) -> str:
     """Format a one-line progress message."""
-    queries, groups, streams = listener.so_far()
+    queries, groups, streams = listener.counts()
     counts = ", ".join(
         f"{count} {name if count == 1 else f'{name[:-1]}ies' if name.endswith('y') else f'{name}s'}"
         for count, name in ((queries, "query"), (groups, "reported group"), (streams, "stream"))
@@ -180,13 +186,13 @@ def progress(listener: Listener, listened_s: float, left_s: float) -> str:
 
 def summary_lines(summary: Summary, where: str) -> tuple[str, ...]:
     """Format the summary as lines. ``where`` names the interface or capture file."""
-    return (f"{where}: listened for {seconds(summary.listened_s)}", *_lines(summary))
+    return (f"{where}: listened for {format_duration(summary.listened_s)}", *_lines(summary))
 
 
 def _lines(summary: Summary) -> Iterator[str]:
     for network in summary.networks:
         yield from _network(network, summary.listened_s)
-    groups = [_group(group) for group in summary.groups if not of_the_link(group.group)]
+    groups = [_group(group) for group in summary.groups if not is_link_local_group(group.group)]
     if local := len(summary.groups) - len(groups):
         groups.append(f"and {local} link-local group{'' if local == 1 else 's'}")
     yield from _section("reported groups:", groups)
@@ -218,48 +224,50 @@ def _frames(count: int) -> str:
     return f"{count} frame" if count == 1 else f"{count} frames"
 
 
-def _network(network: HeardNetwork, listened_s: float) -> Iterator[str]:
-    name = f"{network.dialect.name}{vlan(network.vlans)}"
+def _network(network: NetworkSummary, listened_s: float) -> Iterator[str]:
+    name = f"{network.dialect.name}{vlan_suffix(network.vlans)}"
     if network.silent_s is None:
         hint = ""
         if listened_s < QUERY_INTERVAL_S:
-            usual = f"the default query interval is {seconds(QUERY_INTERVAL_S)}"
+            usual = f"the default query interval is {format_duration(QUERY_INTERVAL_S)}"
             hint = f" ({usual}, so listen for longer to be sure)"
-        yield f"{name}: no querier seen for {seconds(listened_s)}{hint}"
-    elif network.lost:
-        last = moment(listened_s - network.silent_s)
-        yield f"{name}: no querier seen for {seconds(network.silent_s)} (last query at {last})"
+        yield f"{name}: no querier seen for {format_duration(listened_s)}{hint}"
+    elif network.querier_timed_out:
+        last = format_time(listened_s - network.silent_s)
+        yield f"{name}: no querier seen for {format_duration(network.silent_s)} (last query at {last})"
     for querier in network.queriers:
         yield f"{name}: {_querier(querier)}"
         yield from (f"    {line}" for line in _querier_details(querier, network))
     yield from (f"    {line}" for line in _election_lines(network))
 
 
-def _querier(querier: HeardQuerier) -> str:
+def _querier(querier: QuerierSummary) -> str:
     versions = " and ".join(f"v{version}" for version in querier.versions)
     dialect = Dialect.of(querier.address).name
     where = _HERE if querier.here else ""
     if not querier.general:
         return f"querier {querier.address}{where} sent only group-specific queries ({dialect} {versions})"
-    every = "" if querier.every_s is None else f", every {seconds(querier.every_s)}"
+    every = "" if querier.every_s is None else f", every {format_duration(querier.every_s)}"
     queries = "a query" if querier.general == 1 else "queries"
     sent = f"sent {queries} at {_query_times(querier)}"
     return f"querier {querier.address}{where} {sent} ({dialect} {versions}{every})"
 
 
-def _query_times(querier: HeardQuerier) -> str:
+def _query_times(querier: QuerierSummary) -> str:
     if querier.general <= _SHOWN_TIMES:
-        return ", ".join(moment(at_s) for at_s in querier.moments_s)
-    first = ", ".join(moment(at_s) for at_s in querier.moments_s[: _SHOWN_TIMES - 1])
-    return f"{first} ... {moment(querier.last_s or 0.0)}, {querier.general} times"
+        return ", ".join(format_time(at_s) for at_s in querier.moments_s)
+    first = ", ".join(format_time(at_s) for at_s in querier.moments_s[: _SHOWN_TIMES - 1])
+    return f"{first} ... {format_time(querier.last_s or 0.0)}, {querier.general} times"
 
 
-def _querier_details(querier: HeardQuerier, network: HeardNetwork) -> Iterator[str]:
+def _querier_details(querier: QuerierSummary, network: NetworkSummary) -> Iterator[str]:
     details = [f"MAC {querier.mac.hex(':')}"]
     if querier.max_response_s is not None:
-        details.append(f"max response time {seconds(querier.max_response_s)}")
+        details.append(f"max response time {format_duration(querier.max_response_s)}")
     if querier.robustness or querier.query_interval_s:
-        details.append(f"QRV {querier.robustness or 0}, QQIC {seconds(querier.query_interval_s or 0.0)}")
+        details.append(
+            f"QRV {querier.robustness or 0}, QQIC {format_duration(querier.query_interval_s or 0.0)}"
+        )
     if querier.specific:
         details.append(f"{querier.specific} group-specific quer{'y' if querier.specific == 1 else 'ies'}")
     yield ", ".join(details)
@@ -272,14 +280,15 @@ def _querier_details(querier: HeardQuerier, network: HeardNetwork) -> Iterator[s
         yield "this querier has no IP address, so some switches and hosts ignore its queries"
     if querier.longest_gap_s is not None and querier.longest_gap_s > network.other_querier_s:
         yield (
-            f"it sent no query for {seconds(querier.longest_gap_s)}, but other queriers time it out after "
-            f"{seconds(network.other_querier_s)}"
+            f"it sent no query for {format_duration(querier.longest_gap_s)}, "
+            "but other queriers time it out after "
+            f"{format_duration(network.other_querier_s)}"
         )
     for fault in querier.faults:
         yield f"its query {fault}"
 
 
-def _election_lines(network: HeardNetwork) -> Iterator[str]:
+def _election_lines(network: NetworkSummary) -> Iterator[str]:
     """Describe the election between several queriers (RFC 2236 section 7, RFC 9776 section 6.6.2)."""
     queriers = [querier for querier in network.queriers if querier.general]
     for querier in queriers:
@@ -299,15 +308,15 @@ def _election_lines(network: HeardNetwork) -> Iterator[str]:
 
 def _group(group: Group) -> str:
     hosts = _abbreviated_list(tuple(_host(host) for host in group.hosts))
-    ended = "" if group.ran_out_s is None else f"; aged out at {moment(group.ran_out_s)}"
-    return f"{group.group}{vlan(group.vlans)}: {hosts}{ended}"
+    ended = "" if group.ran_out_s is None else f"; aged out at {format_time(group.ran_out_s)}"
+    return f"{group.group}{vlan_suffix(group.vlans)}: {hosts}{ended}"
 
 
 def _host(host: ReportingHost) -> str:
     where = ", here" if host.here else ""
     only = "" if host.sources is None else f", only for sources {_abbreviated_list(host.sources)}"
-    left = "" if host.left_s is None else f", left at {moment(host.left_s)}"
-    details = f"v{host.version}{where}{only}, last at {moment(host.last_s)}{left}"
+    left = "" if host.left_s is None else f", left at {format_time(host.left_s)}"
+    details = f"v{host.version}{where}{only}, last at {format_time(host.last_s)}{left}"
     return f"{host.address} ({details}){_report_faults(host)}"
 
 
@@ -318,7 +327,7 @@ def _report_faults(host: ReportingHost) -> str:
 def _own_membership(own: OwnMembership, summary: Summary) -> str:
     if own.reports:
         times = "once" if own.reports == 1 else f"{own.reports} times"
-        return f"{own.group}: reported {times}, last at {moment(own.last_s or 0.0)}"
+        return f"{own.group}: reported {times}, last at {format_time(own.last_s or 0.0)}"
     dialect = Dialect.of(own.group)
     queriers = [
         querier
@@ -337,16 +346,16 @@ def _own_membership(own: OwnMembership, summary: Summary) -> str:
         if queriers
         else "and there was no query"
     )
-    return f"{own.group}: no report in {seconds(summary.listened_s)}, {why}"
+    return f"{own.group}: no report in {format_duration(summary.listened_s)}, {why}"
 
 
-def _stream(stream: HeardStream) -> str:
+def _stream(stream: StreamSummary) -> str:
     port = "" if stream.port is None else f" port {stream.port}"
     counts = _packets(stream.received)
     if stream.sent:
         counts = f"{_packets(stream.sent)} out" + (f" and {stream.received} in" if stream.received else "")
-    words = [f"{stream.group}{port} from {stream.source}{vlan(stream.vlans)}: {counts}"]
-    words.append(f"from {moment(stream.first_s)} to {moment(stream.last_s)}")
+    words = [f"{stream.group}{port} from {stream.source}{vlan_suffix(stream.vlans)}: {counts}"]
+    words.append(f"from {format_time(stream.first_s)} to {format_time(stream.last_s)}")
     if stream.pruned and not stream.reported and not stream.asked:
         words.append("no host has reported this group")
     return ", ".join(words)
@@ -356,13 +365,15 @@ def _packets(count: int) -> str:
     return f"{count} packet" if count == 1 else f"{count} packets"
 
 
-def _router(router: HeardRouter) -> str:
+def _router(router: RouterSummary) -> str:
     hellos = f"{router.hellos} hello{'' if router.hellos == 1 else 's'}"
-    return f"{router.router}{vlan(router.vlans)}: {hellos}, {_hold_time(router.hold_time_s)}"
+    return f"{router.router}{vlan_suffix(router.vlans)}: {hellos}, {_hold_time(router.hold_time_s)}"
 
 
 def _hold_time(hold_time_s: float) -> str:
     """Format a hold time. A router that is shutting down sends 0 (RFC 7761 section 4.9.2)."""
     return (
-        f"hold time {seconds(hold_time_s)}" if hold_time_s else "hold time 0 s (the router is shutting down)"
+        f"hold time {format_duration(hold_time_s)}"
+        if hold_time_s
+        else "hold time 0 s (the router is shutting down)"
     )

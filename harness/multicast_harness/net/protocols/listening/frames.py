@@ -36,13 +36,13 @@ class Datagram:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Damaged:
+class MalformedMessage:
     """A message that cannot be parsed. ``why`` is a phrase that describes the error."""
 
     why: str
 
 
-Content = ControlFrame | pim.Hello | Datagram | Damaged
+Content = ControlFrame | pim.Hello | Datagram | MalformedMessage
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -71,7 +71,7 @@ def read(frame: bytes) -> Frame | None:
     except UnknownType:
         return None
     except Malformed as error:
-        content = Damaged(why=str(error))
+        content = MalformedMessage(why=str(error))
     if content is None:
         return None
     mac = ethernet.MAC_LENGTH

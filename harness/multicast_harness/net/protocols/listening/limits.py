@@ -9,28 +9,28 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Generic, TypeVar
 
-MOST_NETWORKS = 64
+MAX_NETWORKS = 64
 """Combinations of protocol and VLAN. A host port is not expected to carry more VLANs than this."""
-MOST_QUERIERS = 64
+MAX_QUERIERS = 64
 """Queriers per network. Equal to the number that the election tracks."""
-MOST_GROUPS = 2048
+MAX_GROUPS = 2048
 """Reported groups, across all networks."""
-MOST_HOSTS = 8192
+MAX_HOSTS = 8192
 """Group members, across all groups."""
-MOST_SOURCES = 64
+MAX_SOURCES = 64
 """Sources per host and group. By default, Linux allows 10 for IPv4 and 64 for IPv6."""
-MOST_STREAMS = 4096
+MAX_STREAMS = 4096
 """Pairs of source and group that carry data."""
-MOST_ROUTERS = 64
-MOST_KINDS_OF_DAMAGE = 64
-MOST_MOMENTS = 16
+MAX_ROUTERS = 64
+MAX_ERROR_KINDS = 64
+MAX_TIMESTAMPS = 16
 """Query timestamps per querier. The first ones are stored, and the latest is stored separately."""
 
 K = TypeVar("K")
 V = TypeVar("V")
 
 
-class Table(Generic[K, V]):
+class BoundedTable(Generic[K, V]):
     """A dictionary with a maximum size. ``refused`` counts the rejected insertions."""
 
     __slots__ = ("_capacity", "_items", "refused")
@@ -50,7 +50,7 @@ class Table(Generic[K, V]):
         """Return the value for a key, or None if it is absent."""
         return self._items.get(key)
 
-    def get_or_make(self, key: K, make: Callable[[], V]) -> V | None:
+    def get_or_create(self, key: K, make: Callable[[], V]) -> V | None:
         """Return the value for a key, creating it with ``make`` if it is absent.
 
         If the table is full, count the rejection and return None.

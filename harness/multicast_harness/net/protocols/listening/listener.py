@@ -12,29 +12,29 @@ import math
 from collections.abc import Iterable
 
 from multicast_harness.net.protocols.deadlines import earliest
-from multicast_harness.net.protocols.dialect import Dialect, of_the_link
-from multicast_harness.net.protocols.listening.events import DamagedHeard, Event, RouterHeard
-from multicast_harness.net.protocols.listening.frames import Damaged, Datagram, Frame, Vlans, read
+from multicast_harness.net.protocols.dialect import Dialect, is_link_local_group
+from multicast_harness.net.protocols.listening.events import Event, MalformedReceived, RouterSeen
+from multicast_harness.net.protocols.listening.frames import Datagram, Frame, MalformedMessage, Vlans, read
 from multicast_harness.net.protocols.listening.limits import (
-    MOST_KINDS_OF_DAMAGE,
-    MOST_NETWORKS,
-    MOST_ROUTERS,
-    Table,
+    MAX_ERROR_KINDS,
+    MAX_NETWORKS,
+    MAX_ROUTERS,
+    BoundedTable,
 )
 from multicast_harness.net.protocols.listening.members import Members
 from multicast_harness.net.protocols.listening.queriers import Queriers
 from multicast_harness.net.protocols.listening.streams import Streams
 from multicast_harness.net.protocols.listening.summary import (
-    HeardNetwork,
-    HeardRouter,
-    Lacking,
+    NetworkSummary,
+    OmittedFrames,
     OwnMembership,
+    RouterSummary,
     Summary,
 )
 from multicast_harness.net.wire.membership import Address, ControlFrame, Query
 from multicast_harness.net.wire.pim import Hello
 
-EVERY_PROTOCOL = (Dialect.IGMP, Dialect.MLD)
+ALL_PROTOCOLS = (Dialect.IGMP, Dialect.MLD)
 
 
 class _PimRouter:
@@ -57,20 +57,20 @@ class Listener:
         *,
         own: Iterable[Address] | None = None,
         groups: Iterable[Address] = (),
-        protocols: tuple[Dialect, ...] = EVERY_PROTOCOL,
+        protocols: tuple[Dialect, ...] = ALL_PROTOCOLS,
     ) -> None:
         self._group_filter = frozenset(groups)
         self._protocols = protocols
         self._now = 0.0
         self._knows_own = own is not None
         self._own: dict[Address, None] = {}
-        self.set_own(own or ())
-        self._networks: Table[tuple[Dialect, Vlans], Queriers] = Table(MOST_NETWORKS)
+        self.add_own_groups(own or ())
+        self._networks: BoundedTable[tuple[Dialect, Vlans], Queriers] = BoundedTable(MAX_NETWORKS)
         for dialect in protocols:
             self._network(dialect, ())
         self._members = Members(self._is_tracked)
         self._streams = Streams()
-        self._routers: Table[tuple[Vlans, Address], _PimRouter] = Table(MOST_ROUTERS)
+        self._routers: BoundedTable[tuple[Vlans, Address], _PimRouter] = BoundedTable(MAX_ROUTERS)
         self._malformed_counts: dict[str, int] = {}
         self._other_malformed = 0
         self._next_s = 0.0
@@ -83,13 +83,13 @@ class Listener:
         """The number of general queries received that hosts would accept."""
         return sum(network.general for network in self._networks.values())
 
-    def set_own(self, groups: Iterable[Address]) -> None:
+    def add_own_groups(self, groups: Iterable[Address]) -> None:
         """Add the groups that this host has now joined. Previously joined groups still count as joined."""
         for group in groups:
             if self._is_tracked(group):
                 self._own[group] = None
 
-    def hear(self, frame: bytes, at_s: float, *, here: bool = False) -> list[Event]:
+    def receive(self, frame: bytes, at_s: float, *, here: bool = False) -> list[Event]:
         """Process a frame. ``here`` is true if the frame is outgoing."""
         events = self.tick(at_s) if at_s >= self._next_s else []
         self._now = max(self._now, at_s)
@@ -102,15 +102,15 @@ class Listener:
                 if query.group is None or self._is_tracked(query.group):
                     network = self._network(found.dialect, found.vlans)
                     if network is not None:
-                        events += network.hear(found, content, query, self._now, here)
+                        events += network.receive(found, content, query, self._now, here)
             case ControlFrame():
                 events += self._report(found, content, here)
             case Hello():
                 events += self._hello(found, content)
             case Datagram():
                 if self._is_tracked(content.group):
-                    events += self._streams.hear(found, content, self._now, here, self._is_joined)
-            case Damaged():
+                    events += self._streams.receive(found, content, self._now, here, self._is_joined)
+            case MalformedMessage():
                 events += self._record_malformed(found, content)
         if isinstance(content, ControlFrame):
             self._cache_next_deadline()
@@ -134,11 +134,11 @@ class Listener:
 
     # --- output ---------------------------------------------------------------------------------------------
 
-    def so_far(self) -> tuple[int, int, int]:
+    def counts(self) -> tuple[int, int, int]:
         """Return the counts so far of accepted general queries, reported groups and data streams."""
         return self.general_queries, len(self._members), len(self._streams)
 
-    def summary(self, now: float, lost: Iterable[Lacking] = (), notes: Iterable[str] = ()) -> Summary:
+    def summary(self, now: float, lost: Iterable[OmittedFrames] = (), notes: Iterable[str] = ()) -> Summary:
         """Return a summary of all traffic seen up to ``now``.
 
         ``lost`` describes frames that did not reach the listener. ``notes`` is copied to the summary.
@@ -153,11 +153,15 @@ class Listener:
             groups=self._members.groups(),
             streams=self._streams.streams(self._members.ever_reported, self._is_joined),
             routers=tuple(
-                HeardRouter(vlans=vlans, router=address, hellos=router.hellos, hold_time_s=router.hold_time_s)
+                RouterSummary(
+                    vlans=vlans, router=address, hellos=router.hellos, hold_time_s=router.hold_time_s
+                )
                 for (vlans, address), router in self._routers.items()
             ),
             own=self._own_memberships(),
-            damaged=tuple(Lacking(count=count, what=why) for why, count in self._malformed_counts.items()),
+            damaged=tuple(
+                OmittedFrames(count=count, what=why) for why, count in self._malformed_counts.items()
+            ),
             lacking=(*lost, *self._overflow_counts()),
             notes=tuple(notes),
         )
@@ -172,11 +176,11 @@ class Listener:
         return not self._group_filter or group in self._group_filter
 
     def _network(self, dialect: Dialect, vlans: Vlans) -> Queriers | None:
-        return self._networks.get_or_make((dialect, vlans), lambda: Queriers(dialect, vlans, self._now))
+        return self._networks.get_or_create((dialect, vlans), lambda: Queriers(dialect, vlans, self._now))
 
     def _is_joined(self, vlans: Vlans, group: Address) -> bool | None:
         """Return whether the kernel joined the group or an outgoing report, often a guest's, named it."""
-        if group in self._own or self._members.asked_here(vlans, group):
+        if group in self._own or self._members.reported_locally(vlans, group):
             return True
         return False if self._knows_own else None
 
@@ -184,18 +188,18 @@ class Listener:
         network = self._network(frame.dialect, frame.vlans)
         if network is None:
             return []
-        return self._members.hear(frame, message, self._now, here, network.membership_s)
+        return self._members.receive(frame, message, self._now, here, network.membership_s)
 
     def _hello(self, frame: Frame, hello: Hello) -> list[Event]:
         key = frame.vlans, hello.source
-        router = self._routers.get_or_make(key, _PimRouter)
+        router = self._routers.get_or_create(key, _PimRouter)
         if router is None:
             return []
         router.hellos += 1
         router.hold_time_s = hello.hold_time_s
         if router.hellos > 1 and hello.hold_time_s:
             return []
-        event = RouterHeard(
+        event = RouterSeen(
             at_s=self._now,
             dialect=frame.dialect,
             vlans=frame.vlans,
@@ -204,15 +208,15 @@ class Listener:
         )
         return [event]
 
-    def _record_malformed(self, frame: Frame, damaged: Damaged) -> list[Event]:
+    def _record_malformed(self, frame: Frame, damaged: MalformedMessage) -> list[Event]:
         if damaged.why in self._malformed_counts:
             self._malformed_counts[damaged.why] += 1
             return []
-        if len(self._malformed_counts) >= MOST_KINDS_OF_DAMAGE:
+        if len(self._malformed_counts) >= MAX_ERROR_KINDS:
             self._other_malformed += 1
             return []
         self._malformed_counts[damaged.why] = 1
-        event = DamagedHeard(
+        event = MalformedReceived(
             at_s=self._now, dialect=frame.dialect, vlans=frame.vlans, why=damaged.why, mac=frame.source_mac
         )
         return [event]
@@ -221,8 +225,8 @@ class Listener:
         network = self._networks.get((dialect, vlans))
         return None if network is None else network.last_s
 
-    def _summarise_network(self, dialect: Dialect, vlans: Vlans, network: Queriers) -> HeardNetwork:
-        return HeardNetwork(
+    def _summarise_network(self, dialect: Dialect, vlans: Vlans, network: Queriers) -> NetworkSummary:
+        return NetworkSummary(
             dialect=dialect,
             vlans=vlans,
             queriers=network.queriers(),
@@ -238,21 +242,21 @@ class Listener:
             return None
         found = []
         for group in self._own:
-            if not of_the_link(group):
+            if not is_link_local_group(group):
                 reports, last_s = self._members.own_reports(group)
                 found.append(OwnMembership(group=group, reports=reports, last_s=last_s))
         return tuple(found)
 
-    def _overflow_counts(self) -> tuple[Lacking, ...]:
-        queries = sum(network.refused for network in self._networks.values())
+    def _overflow_counts(self) -> tuple[OmittedFrames, ...]:
+        queries = sum(network.untracked for network in self._networks.values())
         counts = (
             (self._networks.refused, "ignored because the limit on tracked VLANs was reached"),
             (queries, "with queries ignored because the limit on tracked queriers was reached"),
             (
-                self._members.refused,
+                self._members.untracked,
                 "with reports ignored because the limit on tracked groups or hosts was reached",
             ),
-            (self._streams.refused, "of data ignored because the limit on tracked streams was reached"),
+            (self._streams.untracked, "of data ignored because the limit on tracked streams was reached"),
             (
                 self._routers.refused,
                 "with PIM hellos ignored because the limit on tracked routers was reached",
@@ -262,4 +266,4 @@ class Listener:
                 "with errors not listed because the limit on distinct error types was reached",
             ),
         )
-        return tuple(Lacking(count=count, what=description) for count, description in counts if count)
+        return tuple(OmittedFrames(count=count, what=description) for count, description in counts if count)

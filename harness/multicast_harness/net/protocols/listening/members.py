@@ -13,15 +13,20 @@ from typing import assert_never
 
 from multicast_harness.net.protocols.deadlines import Deadlines
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.listening.events import Event, Left, RanOut, Reported
+from multicast_harness.net.protocols.listening.events import (
+    Event,
+    GroupLeft,
+    GroupReported,
+    MembershipExpired,
+)
 from multicast_harness.net.protocols.listening.faults import faults
 from multicast_harness.net.protocols.listening.frames import Frame, Vlans
 from multicast_harness.net.protocols.listening.limits import (
-    MOST_GROUPS,
-    MOST_HOSTS,
-    MOST_MOMENTS,
-    MOST_SOURCES,
-    Table,
+    MAX_GROUPS,
+    MAX_HOSTS,
+    MAX_SOURCES,
+    MAX_TIMESTAMPS,
+    BoundedTable,
 )
 from multicast_harness.net.protocols.listening.summary import Group, ReportingHost
 from multicast_harness.net.wire.membership import (
@@ -75,7 +80,7 @@ class Members:
 
     def __init__(self, wanted: Callable[[Address], bool]) -> None:
         self._wanted = wanted
-        self._groups: Table[Key, _Group] = Table(MOST_GROUPS)
+        self._groups: BoundedTable[Key, _Group] = BoundedTable(MAX_GROUPS)
         self._expiries: Deadlines[Key] = Deadlines()
         self._hosts = 0
         self._refused_hosts = 0
@@ -84,11 +89,11 @@ class Members:
         return len(self._groups)
 
     @property
-    def refused(self) -> int:
+    def untracked(self) -> int:
         """The number of reports not stored because the group or host limit was reached."""
         return self._groups.refused + self._refused_hosts
 
-    def hear(
+    def receive(
         self, frame: Frame, message: ControlFrame, now: float, here: bool, membership_s: float
     ) -> list[Event]:
         """Process a report or leave. ``membership_s`` is the membership interval of its network."""
@@ -118,7 +123,7 @@ class Members:
                 group.ran_out_s = due_s
                 last_query_s = asked_since(group.dialect, key[0])
                 events.append(
-                    RanOut(
+                    MembershipExpired(
                         at_s=due_s,
                         dialect=group.dialect,
                         vlans=key[0],
@@ -139,7 +144,7 @@ class Members:
         """Return whether any host has reported the group, even if it has since left."""
         return (vlans, group) in self._groups
 
-    def asked_here(self, vlans: Vlans, group: Address) -> bool:
+    def reported_locally(self, vlans: Vlans, group: Address) -> bool:
         """Return whether an outgoing report for the group was seen on this interface."""
         found = self._groups.get((vlans, group))
         return found is not None and found.asked_here
@@ -182,10 +187,10 @@ class Members:
         if after is not None and not after:
             return self._leave(context, group, found, known)
         again = before == after and known is not None and known.version == version
-        found = self._groups.get_or_make(key, lambda: _Group(dialect=context.frame.dialect))
+        found = self._groups.get_or_create(key, lambda: _Group(dialect=context.frame.dialect))
         if found is not None:
             self._join(context, found, known, version, after)
-        event = Reported(
+        event = GroupReported(
             at_s=context.now,
             dialect=context.frame.dialect,
             vlans=context.frame.vlans,
@@ -205,7 +210,7 @@ class Members:
         found.asked_here = found.asked_here or context.here
         found.last_s, found.last_host, found.ran_out_s = context.now, context.host, None
         if known is None:
-            if self._hosts >= MOST_HOSTS:
+            if self._hosts >= MAX_HOSTS:
                 self._refused_hosts += 1
                 return
             self._hosts += 1
@@ -217,7 +222,7 @@ class Members:
         known.version, known.last_s, known.sources, known.left_s = version, context.now, wanted, None
         known.reports += 1
         for fault in context.faults:
-            if fault not in known.faults and len(known.faults) < MOST_MOMENTS:
+            if fault not in known.faults and len(known.faults) < MAX_TIMESTAMPS:
                 known.faults.append(fault)
 
     @staticmethod
@@ -230,7 +235,7 @@ class Members:
                 return []
             known.left_s = context.now
             found.members -= 1
-        event = Left(
+        event = GroupLeft(
             at_s=context.now,
             dialect=context.frame.dialect,
             vlans=context.frame.vlans,
@@ -273,14 +278,14 @@ def _sources_after(before: _Sources, version: int, record: GroupRecord | None) -
     """Return the sources that a host wants after a message. ``before`` is empty for a non-member."""
     if record is None:
         return None if version else _NOTHING
-    named = frozenset(record.sources[:MOST_SOURCES])
+    named = frozenset(record.sources[:MAX_SOURCES])
     match record.type:
         case RecordType.IS_EX | RecordType.TO_EX:
             return None
         case RecordType.IS_IN | RecordType.TO_IN:
             return named
         case RecordType.ALLOW:
-            return None if before is None else frozenset(sorted(before | named, key=int)[:MOST_SOURCES])
+            return None if before is None else frozenset(sorted(before | named, key=int)[:MAX_SOURCES])
         case RecordType.BLOCK:
             return None if before is None else before - named
         case _:

@@ -13,11 +13,16 @@ from dataclasses import dataclass, field
 from multicast_harness.net.protocols.deadlines import earliest
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.election import Election
-from multicast_harness.net.protocols.listening.events import Event, NobodyAsks, QuerierChanged, QueryHeard
+from multicast_harness.net.protocols.listening.events import (
+    Event,
+    QuerierChanged,
+    QuerierTimedOut,
+    QueryReceived,
+)
 from multicast_harness.net.protocols.listening.faults import faults
 from multicast_harness.net.protocols.listening.frames import Frame, Vlans
-from multicast_harness.net.protocols.listening.limits import MOST_MOMENTS, MOST_QUERIERS, Table
-from multicast_harness.net.protocols.listening.summary import HeardQuerier
+from multicast_harness.net.protocols.listening.limits import MAX_QUERIERS, MAX_TIMESTAMPS, BoundedTable
+from multicast_harness.net.protocols.listening.summary import QuerierSummary
 from multicast_harness.net.wire.membership import Address, ControlFrame, Query
 
 QUERY_INTERVAL_S, ROBUSTNESS, MAX_RESPONSE_S = 125.0, 2, 10.0
@@ -48,7 +53,7 @@ class Queriers:
 
     def __init__(self, dialect: Dialect, vlans: Vlans, began_s: float) -> None:
         self._dialect, self._vlans = dialect, vlans
-        self._queriers: Table[Address, _Querier] = Table(MOST_QUERIERS)
+        self._queriers: BoundedTable[Address, _Querier] = BoundedTable(MAX_QUERIERS)
         self._robustness, self._query_interval_s, self._max_response_s = (
             ROBUSTNESS,
             QUERY_INTERVAL_S,
@@ -77,15 +82,17 @@ class Queriers:
         return self._last_s
 
     @property
-    def refused(self) -> int:
+    def untracked(self) -> int:
         """The number of queries not stored because the querier limit was reached."""
         return self._queriers.refused
 
-    def hear(self, frame: Frame, message: ControlFrame, query: Query, now: float, here: bool) -> list[Event]:
+    def receive(
+        self, frame: Frame, message: ControlFrame, query: Query, now: float, here: bool
+    ) -> list[Event]:
         """Process a query."""
         heeded = not self._dialect.discards(message)
         wrong = faults(frame, message)
-        querier = self._queriers.get_or_make(
+        querier = self._queriers.get_or_create(
             message.source, lambda: _Querier(mac=frame.source_mac, here=here)
         )
         if querier is not None:
@@ -94,7 +101,7 @@ class Queriers:
         if heeded and query.group is None:
             silence_s = self._general(query, now)
         events: list[Event] = [
-            QueryHeard(
+            QueryReceived(
                 at_s=now,
                 dialect=self._dialect,
                 vlans=self._vlans,
@@ -121,7 +128,7 @@ class Queriers:
         moments = (self._timeout_at_s, self._election.next_deadline())
         return earliest(*moments)
 
-    def queriers(self) -> tuple[HeardQuerier, ...]:
+    def queriers(self) -> tuple[QuerierSummary, ...]:
         """Return all observed queriers in the order of their first queries."""
         return tuple(self._summarise_querier(address, querier) for address, querier in self._queriers.items())
 
@@ -136,7 +143,7 @@ class Queriers:
         if self._timeout_at_s is not None and self._timeout_at_s <= due_s:
             self._timeout_at_s = None
             events.append(
-                NobodyAsks(
+                QuerierTimedOut(
                     at_s=due_s,
                     dialect=self._dialect,
                     vlans=self._vlans,
@@ -150,7 +157,7 @@ class Queriers:
 
     @property
     def _elected(self) -> Address | None:
-        return None if self._election.believed is None else self._election.believed.address
+        return None if self._election.elected is None else self._election.elected.address
 
     def _record_query(
         self, querier: _Querier, frame: Frame, query: Query, wrong: tuple[str, ...], now: float
@@ -159,7 +166,7 @@ class Queriers:
             querier.versions.append(query.version)
         querier.other_macs += frame.source_mac != querier.mac
         for fault in wrong:
-            if fault not in querier.faults and len(querier.faults) < MOST_MOMENTS:
+            if fault not in querier.faults and len(querier.faults) < MAX_TIMESTAMPS:
                 querier.faults.append(fault)
         if query.group is not None:
             querier.specific += 1
@@ -169,7 +176,7 @@ class Queriers:
         querier.general += 1
         querier.last_query = query
         querier.last_general_s = now
-        if len(querier.moments_s) < MOST_MOMENTS:
+        if len(querier.moments_s) < MAX_TIMESTAMPS:
             querier.moments_s.append(now)
 
     def _general(self, query: Query, now: float) -> float | None:
@@ -190,7 +197,7 @@ class Queriers:
         before = self._elected
         if querier is not None and before is not None and not self._election.accepts(source, now):
             querier.queries_after_losing += 1
-        self._election.hear(source, "", now)
+        self._election.receive_query(source, "", now)
         return self._changed(before, now, f"a query was received from {source}")
 
     def _changed(self, before: Address | None, now: float, why: str) -> list[Event]:
@@ -202,9 +209,9 @@ class Queriers:
         )
         return [change]
 
-    def _summarise_querier(self, address: Address, querier: _Querier) -> HeardQuerier:
+    def _summarise_querier(self, address: Address, querier: _Querier) -> QuerierSummary:
         gaps = sorted(querier.gaps_s)
-        return HeardQuerier(
+        return QuerierSummary(
             address=address,
             mac=querier.mac,
             here=querier.here,

@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from multicast_harness.net.protocols.dialect import of_the_link
-from multicast_harness.net.protocols.listening.events import DataBegan, Event
+from multicast_harness.net.protocols.dialect import is_link_local_group
+from multicast_harness.net.protocols.listening.events import Event, StreamStarted
 from multicast_harness.net.protocols.listening.frames import Datagram, Frame, Vlans
-from multicast_harness.net.protocols.listening.limits import MOST_STREAMS, Table
-from multicast_harness.net.protocols.listening.summary import HeardStream
+from multicast_harness.net.protocols.listening.limits import MAX_STREAMS, BoundedTable
+from multicast_harness.net.protocols.listening.summary import StreamSummary
 from multicast_harness.net.wire.membership import Address
 
-Asks = Callable[[Vlans, Address], bool | None]
+MembershipCheck = Callable[[Vlans, Address], bool | None]
 """Returns whether this host is a member of a group, or None if that is unknown."""
 
 
@@ -33,20 +33,22 @@ class Streams:
     """All observed multicast data streams."""
 
     def __init__(self) -> None:
-        self._flows: Table[tuple[Vlans, Address, Address], _Flow] = Table(MOST_STREAMS)
+        self._flows: BoundedTable[tuple[Vlans, Address, Address], _Flow] = BoundedTable(MAX_STREAMS)
 
     def __len__(self) -> int:
         return len(self._flows)
 
     @property
-    def refused(self) -> int:
+    def untracked(self) -> int:
         """The number of packets not tracked because the stream limit was reached."""
         return self._flows.refused
 
-    def hear(self, frame: Frame, data: Datagram, now: float, here: bool, asks: Asks) -> list[Event]:
+    def receive(
+        self, frame: Frame, data: Datagram, now: float, here: bool, asks: MembershipCheck
+    ) -> list[Event]:
         """Count an incoming or outgoing packet."""
         key = frame.vlans, data.group, data.source
-        flow = self._flows.get_or_make(key, lambda: _Flow(port=data.port, first_s=now, last_s=now))
+        flow = self._flows.get_or_create(key, lambda: _Flow(port=data.port, first_s=now, last_s=now))
         if flow is None:
             return []
         flow.last_s = now
@@ -58,7 +60,7 @@ class Streams:
             flow.asked = asks(frame.vlans, data.group)
         if flow.received + flow.sent > 1:
             return []
-        event = DataBegan(
+        event = StreamStarted(
             at_s=now,
             dialect=frame.dialect,
             vlans=frame.vlans,
@@ -70,13 +72,15 @@ class Streams:
         )
         return [event]
 
-    def streams(self, reported: Callable[[Vlans, Address], bool], asks: Asks) -> tuple[HeardStream, ...]:
+    def streams(
+        self, reported: Callable[[Vlans, Address], bool], asks: MembershipCheck
+    ) -> tuple[StreamSummary, ...]:
         """Return all streams in the order of their first packets.
 
         A group that is joined now counts as joined for the whole stream.
         """
         return tuple(
-            HeardStream(
+            StreamSummary(
                 vlans=vlans,
                 group=group,
                 source=source,
@@ -87,7 +91,7 @@ class Streams:
                 last_s=flow.last_s,
                 asked=flow.asked or asks(vlans, group),
                 reported=reported(vlans, group),
-                pruned=not of_the_link(group),
+                pruned=not is_link_local_group(group),
             )
             for (vlans, group, source), flow in self._flows.items()
         )

@@ -13,7 +13,7 @@ from multicast_harness.net.wire.membership import Address
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HeardQuerier:
+class QuerierSummary:
     """One observed querier.
 
     ``general`` and ``specific`` count queries. ``moments_s`` holds the times of the first few general
@@ -43,7 +43,7 @@ class HeardQuerier:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HeardNetwork:
+class NetworkSummary:
     """One protocol in one VLAN.
 
     ``silent_s`` is the time since the last general query, or None if there was none. ``other_querier_s`` and
@@ -52,19 +52,19 @@ class HeardNetwork:
 
     dialect: Dialect
     vlans: Vlans
-    queriers: tuple[HeardQuerier, ...]
+    queriers: tuple[QuerierSummary, ...]
     silent_s: float | None
     longest_silence_s: float
     other_querier_s: float
     membership_s: float
 
     @property
-    def asked(self) -> bool:
+    def has_query(self) -> bool:
         """Whether there was a general query that hosts accept."""
         return self.silent_s is not None
 
     @property
-    def lost(self) -> bool:
+    def querier_timed_out(self) -> bool:
         """Whether there was a querier that has since timed out."""
         return self.silent_s is not None and self.silent_s > self.other_querier_s
 
@@ -96,12 +96,12 @@ class Group:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HeardStream:
+class StreamSummary:
     """The traffic from one source to one group.
 
-    ``received`` and ``sent`` count incoming and outgoing packets. ``asked`` is whether this host, or a guest
-    behind the interface, is a member, or None if that is unknown. ``reported`` is whether any host was seen
-    reporting the group. ``pruned`` is whether a snooping switch may prune the group.
+    ``received`` and ``sent`` count incoming and outgoing packets. ``has_query`` is whether this host, or a
+    guest behind the interface, is a member, or None if that is unknown. ``reported`` is whether any host was
+    seen reporting the group. ``pruned`` is whether a snooping switch may prune the group.
     """
 
     vlans: Vlans
@@ -132,7 +132,7 @@ class OwnMembership:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HeardRouter:
+class RouterSummary:
     """A multicast router that sent PIM hellos, and the hold time of the last one."""
 
     vlans: Vlans
@@ -142,7 +142,7 @@ class HeardRouter:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Lacking:
+class OmittedFrames:
     """A number of frames missing from a summary, with a phrase that describes them."""
 
     count: int
@@ -154,22 +154,22 @@ class Summary:
     """The whole summary. ``own`` is None if this host's memberships are unknown, as with a capture."""
 
     listened_s: float
-    networks: tuple[HeardNetwork, ...]
+    networks: tuple[NetworkSummary, ...]
     groups: tuple[Group, ...]
-    streams: tuple[HeardStream, ...]
-    routers: tuple[HeardRouter, ...]
+    streams: tuple[StreamSummary, ...]
+    routers: tuple[RouterSummary, ...]
     own: tuple[OwnMembership, ...] | None
-    damaged: tuple[Lacking, ...]
-    lacking: tuple[Lacking, ...]
+    damaged: tuple[OmittedFrames, ...]
+    lacking: tuple[OmittedFrames, ...]
     notes: tuple[str, ...] = ()
     """Remarks about the listening session itself, as full sentences."""
 
     @property
-    def heard_a_querier(self) -> bool:
+    def saw_querier(self) -> bool:
         """Whether there was a query in any network."""
-        return any(network.asked for network in self.networks)
+        return any(network.has_query for network in self.networks)
 
     @property
-    def flooded(self) -> tuple[HeardStream, ...]:
+    def flooded(self) -> tuple[StreamSummary, ...]:
         """The streams received for groups that this host has not joined."""
         return tuple(stream for stream in self.streams if stream.flooded)

@@ -9,19 +9,19 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
-    AskedAll,
+    AnswerReceived,
     Cast,
     Effect,
-    Ended,
     Endpoint,
-    Figures,
-    Incoming,
+    IncomingDatagram,
     Join,
-    SocketsWanted,
+    PeerStatistics,
+    ProgramExited,
+    RequestSentToAll,
+    SocketSpec,
     Transmit,
 )
-from multicast_harness.net.wire.discovery import Finding, pack, parse
+from multicast_harness.net.wire.discovery import DiscoveryMessage, pack, parse
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address
 
@@ -57,10 +57,10 @@ class Discovery:
         self._ended = False
 
     @property
-    def sockets(self) -> SocketsWanted:
+    def sockets(self) -> SocketSpec:
         """The sockets to open: a unicast socket for replies and a group socket for requests."""
         config = self._config
-        return SocketsWanted(
+        return SocketSpec(
             version=config.own.version,
             local=config.own,
             port=config.port,
@@ -75,7 +75,7 @@ class Discovery:
         self._start_s = now
         return [Join(group=self._config.group), *self.tick(now)]
 
-    def receive(self, datagram: Incoming, now: float) -> Iterable[Effect]:
+    def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
         """Reply to a request, or count a reply."""
         del now
         peer = datagram.sender.address
@@ -86,11 +86,11 @@ class Discovery:
         except Malformed:
             return []
         cast = Cast.UNICAST if message.is_answer else Cast.MULTICAST
-        answered = Answered(peer=peer, cast=cast, sequence=message.number, size=len(datagram.payload))
+        answered = AnswerReceived(peer=peer, cast=cast, sequence=message.number, size=len(datagram.payload))
         if message.is_answer:
             self._answers[peer] += 1
             return [answered]
-        answer = pack(Finding(is_answer=True, number=message.number), self._config.size)
+        answer = pack(DiscoveryMessage(is_answer=True, number=message.number), self._config.size)
         return [answered, Transmit(payload=answer, to=datagram.sender)]
 
     def tick(self, now: float) -> Iterable[Effect]:
@@ -100,10 +100,10 @@ class Discovery:
             return []
         number = self._config.first + self._requests_sent
         self._requests_sent += 1
-        question = pack(Finding(is_answer=False, number=number), self._config.size)
+        question = pack(DiscoveryMessage(is_answer=False, number=number), self._config.size)
         return [
             Transmit(payload=question, to=self._group),
-            AskedAll(peers=self._config.peers, sequence=number),
+            RequestSentToAll(peers=self._config.peers, sequence=number),
         ]
 
     def next_deadline(self) -> float | None:
@@ -121,7 +121,7 @@ class Discovery:
         """Report the number of requests that each peer answered."""
         del now
         return [
-            Figures(peer=peer, cast=Cast.UNICAST, sent=self._requests_sent, received=answers)
+            PeerStatistics(peer=peer, cast=Cast.UNICAST, sent=self._requests_sent, received=answers)
             for peer, answers in self._answers.items()
         ]
 
@@ -130,4 +130,4 @@ class Discovery:
         if self._ended:
             return []
         self._ended = True
-        return [*self.report(now), Ended(status=0)]
+        return [*self.report(now), ProgramExited(status=0)]

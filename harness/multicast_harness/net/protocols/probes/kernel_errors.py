@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from multicast_harness.net.protocols.probes._errors import linux_error
-from multicast_harness.net.protocols.probes.program import Say
+from multicast_harness.net.protocols.probes.program import OutputLine
 
 
-def refusal(doing: str, error: int) -> list[Say]:
+def socket_error_lines(doing: str, error: int) -> list[OutputLine]:
     """Return lines with the failed operation, the error message and the errno."""
     number, message = linux_error(error)
     return [
-        Say(text=f"{doing}: {message}", error=True),
-        Say(text=f"errno={number}", error=True),
+        OutputLine(text=f"{doing}: {message}", error=True),
+        OutputLine(text=f"errno={number}", error=True),
     ]

@@ -9,17 +9,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness.net.protocols.probes.kernel_errors import refusal
+from multicast_harness.net.protocols.probes.kernel_errors import socket_error_lines
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
+    AnswerReceived,
     Cast,
     Effect,
-    Ended,
-    Figures,
-    Incoming,
+    IncomingDatagram,
     Join,
-    Say,
-    SocketsWanted,
+    OutputLine,
+    PeerStatistics,
+    ProgramExited,
+    SocketSpec,
 )
 from multicast_harness.net.protocols.probes.ssmping_config import McFirstConfig
 from multicast_harness.net.protocols.probes.ssmping_statistics import milliseconds
@@ -34,8 +34,8 @@ _HEADER_BYTES = {4: 28, 6: 48}
 class McFirst:
     """mcfirst as a ``Program``. It exits with status 0 if it received any datagram, and 1 otherwise.
 
-    The peer in ``Answered`` is the datagram's sender. The peer in ``Figures`` is the source, or the group for
-    an any-source join.
+    The peer in ``AnswerReceived`` is the datagram's sender. The peer in ``PeerStatistics`` is the source, or
+    the group for an any-source join.
     """
 
     def __init__(self, config: McFirstConfig) -> None:
@@ -50,10 +50,10 @@ class McFirst:
         self._last_us = 0
 
     @property
-    def sockets(self) -> SocketsWanted:
+    def sockets(self) -> SocketSpec:
         """The sockets to open. Only the group socket is used."""
         config = self._config
-        return SocketsWanted(
+        return SocketSpec(
             version=config.group.version, local=None, group=config.group, group_port=config.port
         )
 
@@ -66,10 +66,10 @@ class McFirst:
         channel = "(*,G) = (*" if config.source is None else f"(S,G) = ({config.source}"
         return [
             Join(group=config.group, source=config.source),
-            Say(text=f"mcfirst joined {channel},{config.group})"),
+            OutputLine(text=f"mcfirst joined {channel},{config.group})"),
         ]
 
-    def receive(self, datagram: Incoming, now: float) -> Iterable[Effect]:
+    def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
         """Count a datagram sent to the group."""
         if self._over or not datagram.by_group or self._is_late(now):
             return []
@@ -85,9 +85,9 @@ class McFirst:
             hops = -1 if datagram.hops is None else datagram.hops
             after = milliseconds(self._last_us)
             effects.append(
-                Say(text=f"Received {size} bytes from {sender} after {after} ms (ttl/hops {hops})")
+                OutputLine(text=f"Received {size} bytes from {sender} after {after} ms (ttl/hops {hops})")
             )
-        effects.append(Answered(peer=sender, cast=Cast.MULTICAST, sequence=self._received, size=size))
+        effects.append(AnswerReceived(peer=sender, cast=Cast.MULTICAST, sequence=self._received, size=size))
         return [*effects, *self._end()] if self._received == config.limit else effects
 
     def _is_late(self, now: float) -> bool:
@@ -104,7 +104,7 @@ class McFirst:
     def refused(self, error: int, now: float) -> Iterable[Effect]:
         """Print a socket error."""
         del now
-        return [] if self._over else refusal("recv failed", error)
+        return [] if self._over else socket_error_lines("recv failed", error)
 
     def interrupt(self, now: float) -> Iterable[Effect]:
         """Print the statistics and exit."""
@@ -118,7 +118,7 @@ class McFirst:
 
     def _end(self) -> list[Effect]:
         self._over = True
-        return [*self._statistics(), Ended(status=0 if self._received else 1)]
+        return [*self._statistics(), ProgramExited(status=0 if self._received else 1)]
 
     def _statistics(self) -> list[Effect]:
         seconds = (self._last_us + 500) // 1000 / 1000
@@ -135,8 +135,10 @@ class McFirst:
                 f"Estimated average rate including all headers: {_kbits(whole, elapsed_us)} kbits per second",
             ]
         about = self._config.source or self._config.group
-        figures = Figures(peer=about, cast=Cast.MULTICAST, sent=0, received=self._received, first=first)
-        return [*(Say(text=line) for line in lines), figures]
+        figures = PeerStatistics(
+            peer=about, cast=Cast.MULTICAST, sent=0, received=self._received, first=first
+        )
+        return [*(OutputLine(text=line) for line in lines), figures]
 
 
 def _kbits(size: int, elapsed_us: int) -> str:

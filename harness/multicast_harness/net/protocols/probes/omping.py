@@ -9,7 +9,7 @@ schedule, whereas omping's drift slightly later each time.
 
 IDs are derived from the configuration and ``chance``, and times come from the driver, so the output is
 deterministic. Every node receives all multicast answers. Their first bytes identify the client, so a driver
-can filter out the answers for other clients (``SocketsWanted.group_beginning``).
+can filter out the answers for other clients (``SocketSpec.group_beginning``).
 """
 
 from __future__ import annotations
@@ -38,15 +38,15 @@ from multicast_harness.net.protocols.probes.omping_text import (
     Lines,
 )
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
-    Asked,
+    AnswerReceived,
     Cast,
     Effect,
-    Ended,
-    Incoming,
+    IncomingDatagram,
     Join,
-    Say,
-    SocketsWanted,
+    OutputLine,
+    ProgramExited,
+    RequestSent,
+    SocketSpec,
     Transmit,
 )
 from multicast_harness.net.wire import omping
@@ -99,10 +99,10 @@ class Omping:
             self._period_s / 2 / peers if peers > _MAX_SIMULTANEOUS_PEERS and config.period_s else 0.0
         )
         self._client_only = config.role is OmpingRole.CLIENT
-        self._group = config.answers_to
+        self._group = config.answer_destination
         self._to_all = Cast.BROADCAST if config.mode is TransportMethod.IPBC else Cast.MULTICAST
         self._id_start = (config.pid & 0xFFFFFFFF).to_bytes(4, "little") + config.local.packed
-        self._answer_prefix = omping.beginning_of_answers(self._id_start)
+        self._answer_prefix = omping.answer_prefix(self._id_start)
         self._remotes = tuple(
             Remote(number, peer, config, casts=(Cast.UNICAST, self._to_all))
             for number, peer in enumerate(config.peers)
@@ -124,17 +124,17 @@ class Omping:
     # --- Program --------------------------------------------------------------------------------------------
 
     @property
-    def sockets(self) -> SocketsWanted:
+    def sockets(self) -> SocketSpec:
         """The sockets that must be open before the program starts."""
         config = self._config
-        return SocketsWanted(
+        return SocketSpec(
             version=config.local.version,
             local=config.local,
             port=0 if self._client_only else config.port,
             group=None if config.role is OmpingRole.VERSIONS else self._group,
             group_port=None if self._client_only else config.port,
             hops=config.hops,
-            loop=config.is_alone,
+            loop=config.is_self_test,
             broadcast=config.mode is TransportMethod.IPBC,
             group_beginning=self._answer_prefix,
             buffer=config.buffer,
@@ -157,7 +157,7 @@ class Omping:
             self._schedule(remote, now)
         return [*effects, *self.tick(now)]
 
-    def receive(self, datagram: Incoming, now: float) -> list[Effect] | tuple[Effect, ...]:
+    def receive(self, datagram: IncomingDatagram, now: float) -> list[Effect] | tuple[Effect, ...]:
         """Process a received datagram."""
         data = datagram.payload
         if self._phase is _Phase.OVER or (datagram.by_group and not data.startswith(self._answer_prefix)):
@@ -169,9 +169,11 @@ class Omping:
             return ()
         if remote is not None:
             return self._from_peer(remote, datagram, now)
-        return () if self._client_only else self._server.take_from_stranger(datagram, now)
+        return () if self._client_only else self._server.receive_from_unknown(datagram, now)
 
-    def _from_peer(self, remote: Remote, datagram: Incoming, now: float) -> list[Effect] | tuple[Effect, ...]:
+    def _from_peer(
+        self, remote: Remote, datagram: IncomingDatagram, now: float
+    ) -> list[Effect] | tuple[Effect, ...]:
         data = datagram.payload
         remote.credit_bytes += len(data)
         match data[0]:
@@ -180,7 +182,7 @@ class Omping:
             case MessageType.RESPONSE:
                 return self._take_response(remote, data, now)
             case MessageType.QUERY | MessageType.INIT if not self._client_only:
-                return self._server.take(remote, datagram, now, self._stamp_us(now))
+                return self._server.receive(remote, datagram, now, self._stamp_us(now))
             case _:
                 return ()
 
@@ -191,7 +193,7 @@ class Omping:
             return ()
         self._reported_errors.add(error)
         hint = " (blocked by a firewall rule on this host?)" if error == errno.EPERM else ""
-        return (Say(text=f"omping: Send message error: {linux_error(error)[1]}{hint}", error=True),)
+        return (OutputLine(text=f"omping: Send message error: {linux_error(error)[1]}{hint}", error=True),)
 
     def tick(self, now: float) -> list[Effect] | tuple[Effect, ...]:
         """Send the inits and queries that are due, or finish if the time is up."""
@@ -233,7 +235,7 @@ class Omping:
     def report(self, now: float) -> list[Effect]:
         """Print the summary, and an empty line as omping does."""
         del now
-        return [] if self._phase is _Phase.OVER else [*self._summary(), Say(text="")]
+        return [] if self._phase is _Phase.OVER else [*self._summary(), OutputLine(text="")]
 
     # --- scheduling -----------------------------------------------------------------------------------------
 
@@ -254,8 +256,8 @@ class Omping:
     def _finish(self, now: float) -> list[Effect]:
         effects: list[Effect] = [*self._summary()]
         if self._config.role is not OmpingRole.VERSIONS:
-            effects += [figures for remote in self._remotes for figures in remote.figures()]
-        wait_s = self._config.longest_wait_s
+            effects += [figures for remote in self._remotes for figures in remote.statistics()]
+        wait_s = self._config.max_wait_s
         if wait_s == 0:
             return effects + self._end()
         for remote in self._remotes:
@@ -266,15 +268,17 @@ class Omping:
         self._due_s = now + wait_s
         if self._config.verbose:
             wait = "until interrupted" if wait_s == math.inf else f"for {wait_s * 1000:.0f} ms"
-            effects.append(Say(text=f"Waiting {wait} to inform other nodes about instance exit", error=True))
+            effects.append(
+                OutputLine(text=f"Waiting {wait} to inform other nodes about instance exit", error=True)
+            )
         return effects
 
     def _end(self) -> list[Effect]:
         self._phase = _Phase.OVER
         self._due_s = math.inf
-        return [Ended(status=0)]
+        return [ProgramExited(status=0)]
 
-    def _summary(self) -> list[Say]:
+    def _summary(self) -> list[OutputLine]:
         return self._lines.versions() if self._config.role is OmpingRole.VERSIONS else self._lines.summary()
 
     # --- inits and queries ----------------------------------------------------------------------------------
@@ -292,7 +296,7 @@ class Omping:
         """Send the next query, unless all queries have been sent to this peer."""
         if self._config.count is not None and remote.sent >= self._config.count:
             self._stop(remote, ALL_SENT, now, effects)
-        elif remote.sequence >= omping.MOST_SEQUENCE:
+        elif remote.sequence >= omping.MAX_SEQUENCE:
             self._stop(remote, NUMBERS_EXHAUSTED, now, effects)
         else:
             remote.sequence += 1
@@ -301,7 +305,7 @@ class Omping:
             last_s = max(remote.due_s, now - _MAX_OVERDUE_QUERIES * self._period_s)
             self._schedule(remote, self._round_after(remote, last_s))
             effects.append(Transmit(payload=self._query(remote, now), to=remote.to))
-            effects.append(Asked(peer=remote.address, sequence=remote.sequence))
+            effects.append(RequestSent(peer=remote.address, sequence=remote.sequence))
 
     def _query(self, remote: Remote, now: float) -> bytes:
         assert remote.session is not None, "a peer is queried only after it has granted a session"
@@ -382,7 +386,7 @@ class Omping:
             effects.append(Transmit(payload=query, to=remote.to))
 
     def _take_answer(
-        self, remote: Remote, datagram: Incoming, cast: Cast, now: float
+        self, remote: Remote, datagram: IncomingDatagram, cast: Cast, now: float
     ) -> list[Effect] | tuple[Effect, ...]:
         """Count an answer if it matches a query that was sent."""
         try:
@@ -397,7 +401,7 @@ class Omping:
         duplicate = remote.tallies[cast].count(sequence, trip_s)
         distance = (ttl - datagram.hops) & 0xFF if ttl and datagram.hops else None
         size = len(datagram.payload)
-        answered = Answered(
+        answered = AnswerReceived(
             peer=remote.address,
             cast=cast,
             sequence=sequence,

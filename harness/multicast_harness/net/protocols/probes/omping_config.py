@@ -93,19 +93,19 @@ class OmpingConfig:
     """The prefix of this instance's IDs, which distinguishes instances on the same host."""
 
     @property
-    def answers_to(self) -> Address:
+    def answer_destination(self) -> Address:
         """The group or broadcast address to which non-unicast answers are sent."""
         return DEFAULT_GROUPS[self.local.version] if self.group is None else self.group
 
     @property
-    def is_alone(self) -> bool:
+    def is_self_test(self) -> bool:
         """Whether this is a self-test, with the local address as the only peer."""
         return tuple(peer.address for peer in self.peers) == (self.local,)
 
     @property
-    def longest_wait_s(self) -> float:
+    def max_wait_s(self) -> float:
         """How long to send stop messages after the summary, or 0 if no peer queries this instance."""
-        if self.is_alone or self.role is OmpingRole.CLIENT:
+        if self.is_self_test or self.role is OmpingRole.CLIENT:
             return 0.0
         if self.wait_s is None:
             return max(_MIN_WAIT_S, _WAIT_PERIODS * self.period_s)
@@ -117,7 +117,7 @@ class OmpingConfig:
         return self.period_s if self.rate_s is None else self.rate_s
 
     @property
-    def remembered(self) -> int:
+    def duplicate_window(self) -> int:
         """How many sequence numbers are stored for duplicate detection, or 0 if it is disabled."""
         if not self.finds_duplicates or self.period_s <= 0:
             return 0

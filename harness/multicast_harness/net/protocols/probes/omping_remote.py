@@ -10,7 +10,7 @@ from array import array
 from enum import Enum
 
 from multicast_harness.net.protocols.probes.omping_config import OmpingConfig, Peer
-from multicast_harness.net.protocols.probes.program import Cast, Endpoint, Figures
+from multicast_harness.net.protocols.probes.program import Cast, Endpoint, PeerStatistics
 from multicast_harness.net.protocols.probes.round_trips import RoundTrips
 
 ALLOWANCE_BYTES = 256
@@ -25,7 +25,7 @@ class Stage(Enum):
     STOPPED = "stopped"
 
 
-class Tally:
+class AnswerCounters:
     """The answer statistics for one ``Cast``. ``first`` is the first sequence number received.
 
     Duplicate detection is disabled if ``remembered`` is 0.
@@ -99,7 +99,7 @@ class Remote:
         self.greets_at_s = -math.inf
         self.asked_at_s = -math.inf
         self.due_s = math.inf
-        self.tallies = {cast: Tally(config.remembered) for cast in casts}
+        self.tallies = {cast: AnswerCounters(config.duplicate_window) for cast in casts}
         self.info: bytes | None = None
         # State for the queries that the peer sends.
         self.own_session: bytes | None = None
@@ -114,13 +114,13 @@ class Remote:
         self.credit_bytes -= size
         return True
 
-    def figures(self) -> tuple[Figures, ...]:
+    def statistics(self) -> tuple[PeerStatistics, ...]:
         """Return the statistics for each ``Cast``."""
         return tuple(self._figures(cast, tally) for cast, tally in self.tallies.items())
 
-    def _figures(self, cast: Cast, tally: Tally) -> Figures:
+    def _figures(self, cast: Cast, tally: AnswerCounters) -> PeerStatistics:
         trips = tally.trips
-        return Figures(
+        return PeerStatistics(
             peer=self.address,
             cast=cast,
             sent=self.sent,

@@ -13,7 +13,7 @@ import random
 
 from multicast_harness.net.protocols.probes.omping_config import OmpingConfig
 from multicast_harness.net.protocols.probes.omping_remote import Remote
-from multicast_harness.net.protocols.probes.program import Effect, Endpoint, Incoming, Transmit
+from multicast_harness.net.protocols.probes.program import Effect, Endpoint, IncomingDatagram, Transmit
 from multicast_harness.net.wire import omping
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address
@@ -28,9 +28,9 @@ _MIN_BURST_MS = 250
 """The minimum burst tolerance. omping uses kernel receive timestamps, but this code uses the time of reading,
 so a backlog after a scheduling delay must not be mistaken for a burst.
 """
-STRANGERS_EVERY_S = 0.1
+UNKNOWN_PEER_INTERVAL_S = 0.1
 _UNKNOWN_PEER_BURST = 10
-LARGEST_QUERY_BYTES = 1472
+MAX_QUERY_BYTES = 1472
 """The largest query that fits in an Ethernet frame. The size is limited because answers are multicast."""
 
 
@@ -40,7 +40,7 @@ class Server:
     def __init__(self, config: OmpingConfig, chance: random.Random) -> None:
         self.finishing = False
         self._hops = config.hops
-        self._group: Address = config.answers_to
+        self._group: Address = config.answer_destination
         self._to_all = Endpoint(address=self._group, port=config.port)
         self._rng = chance
         self._pid = (config.pid & 0xFFFFFFFF).to_bytes(4, "little")
@@ -50,7 +50,9 @@ class Server:
 
     # --- configured peers -----------------------------------------------------------------------------------
 
-    def take(self, remote: Remote, datagram: Incoming, now: float, stamp_us: int) -> tuple[Effect, ...]:
+    def receive(
+        self, remote: Remote, datagram: IncomingDatagram, now: float, stamp_us: int
+    ) -> tuple[Effect, ...]:
         """Process an init or query from a configured peer."""
         data = datagram.payload
         if data[0] == MessageType.QUERY:
@@ -63,7 +65,7 @@ class Server:
             return self._stop(remote, datagram)
         return self._init(remote, datagram, now)
 
-    def _is_answered(self, remote: Remote, query: omping.Asked) -> bool:
+    def _is_answered(self, remote: Remote, query: omping.QueryFields) -> bool:
         return (
             not self.finishing
             and remote.own_session is not None
@@ -73,10 +75,10 @@ class Server:
         )
 
     def _answer(
-        self, remote: Remote, datagram: Incoming, query: omping.Asked, now: float, stamp_us: int
+        self, remote: Remote, datagram: IncomingDatagram, query: omping.QueryFields, now: float, stamp_us: int
     ) -> tuple[Effect, ...]:
         data, sender = datagram.payload, datagram.sender
-        if len(data) > LARGEST_QUERY_BYTES or not self._conforms(remote, now):
+        if len(data) > MAX_QUERY_BYTES or not self._conforms(remote, now):
             return ()
         stamp = _stamp(stamp_us) if query.wants_time else None
         answer = omping.answer(data, self._hops, plain=query.plain, server_time=stamp)
@@ -100,7 +102,7 @@ class Server:
         remote.arrives_ms = max(now_ms, remote.arrives_ms) + self._period_ms
         return True
 
-    def _init(self, remote: Remote, datagram: Incoming, now: float) -> tuple[Effect, ...]:
+    def _init(self, remote: Remote, datagram: IncomingDatagram, now: float) -> tuple[Effect, ...]:
         try:
             message = omping.parse(datagram.payload)
         except Malformed:
@@ -119,7 +121,7 @@ class Server:
             remote.last_init_s, remote.own_session = now, session
         return effects
 
-    def _stop(self, remote: Remote, datagram: Incoming) -> tuple[Effect, ...]:
+    def _stop(self, remote: Remote, datagram: IncomingDatagram) -> tuple[Effect, ...]:
         try:
             message = omping.parse(datagram.payload)
         except Malformed:
@@ -130,7 +132,7 @@ class Server:
     @staticmethod
     def _respond(
         remote: Remote,
-        datagram: Incoming,
+        datagram: IncomingDatagram,
         message: Message,
         *,
         info: bytes | None,
@@ -156,9 +158,9 @@ class Server:
 
     # --- unknown addresses ----------------------------------------------------------------------------------
 
-    def take_from_stranger(self, datagram: Incoming, now: float) -> tuple[Effect, ...]:
+    def receive_from_unknown(self, datagram: IncomingDatagram, now: float) -> tuple[Effect, ...]:
         """Reply to an init or query from an unknown address with a stop message, subject to a rate limit."""
-        if now < self._unknown_peer_arrival_s - _UNKNOWN_PEER_BURST * STRANGERS_EVERY_S:
+        if now < self._unknown_peer_arrival_s - _UNKNOWN_PEER_BURST * UNKNOWN_PEER_INTERVAL_S:
             return ()
         try:
             message = omping.parse(datagram.payload)
@@ -170,10 +172,10 @@ class Server:
         stop = omping.pack(Message(kind=MessageType.RESPONSE, client_id=client_id))
         if len(client_id) > omping.CLIENT_ID_BYTES or len(stop) > len(datagram.payload):
             return ()
-        self._unknown_peer_arrival_s = max(now, self._unknown_peer_arrival_s) + STRANGERS_EVERY_S
+        self._unknown_peer_arrival_s = max(now, self._unknown_peer_arrival_s) + UNKNOWN_PEER_INTERVAL_S
         return (Transmit(payload=stop, to=datagram.sender),)
 
 
 def _stamp(stamp_us: int) -> Stamp:
     seconds, microseconds = divmod(stamp_us, 10**6)
-    return Stamp(seconds=seconds & omping.MOST_SEQUENCE, microseconds=microseconds)
+    return Stamp(seconds=seconds & omping.MAX_SEQUENCE, microseconds=microseconds)

@@ -7,8 +7,8 @@ of -2147483648 %, whereas this implementation prints 0 %.
 from __future__ import annotations
 
 from multicast_harness.net.protocols.probes.omping_config import TransportMethod
-from multicast_harness.net.protocols.probes.omping_remote import Remote, Tally
-from multicast_harness.net.protocols.probes.program import Cast, Say
+from multicast_harness.net.protocols.probes.omping_remote import AnswerCounters, Remote
+from multicast_harness.net.protocols.probes.program import Cast, OutputLine
 from multicast_harness.net.wire.membership import Address
 
 WAITING = "waiting for response msg"
@@ -28,11 +28,11 @@ class Lines:
         self._remotes = remotes
         self._width = max((len(remote.name) for remote in remotes), default=0)
 
-    def of(self, remote: Remote, text: str) -> Say:
+    def of(self, remote: Remote, text: str) -> OutputLine:
         """Return a line about a peer."""
-        return Say(text=f"{remote.name:<{self._width}} : {text}")
+        return OutputLine(text=f"{remote.name:<{self._width}} : {text}")
 
-    def joined(self, remote: Remote, mode: TransportMethod, group: Address) -> Say:
+    def joined(self, remote: Remote, mode: TransportMethod, group: Address) -> OutputLine:
         """Return the line printed when a peer has granted a session and querying starts."""
         source = remote.address if mode is TransportMethod.SSM else "*"
         return self.of(remote, f"joined (S,G) = ({source}, {group}), pinging")
@@ -48,7 +48,7 @@ class Lines:
         trip_s: float | None,
         duplicate: bool,
         averages: bool,
-    ) -> Say:
+    ) -> OutputLine:
         """Return the line for an answer, including the running average and loss if ``averages`` is true."""
         text = f"{cast.value:>9}, seq={sequence}{' (dup)' if duplicate else ''}, size={size} bytes"
         if distance is not None:
@@ -59,9 +59,9 @@ class Lines:
             text += f" ({_average(remote, cast, trip_s)}{_loss_so_far(remote, cast)}% loss)"
         return self.of(remote, text)
 
-    def summary(self) -> list[Say]:
+    def summary(self) -> list[OutputLine]:
         """Return the statistics of every peer, preceded by an empty line."""
-        lines = [Say(text="")]
+        lines = [OutputLine(text="")]
         for remote in self._remotes:
             if not remote.tallies[Cast.UNICAST].received:
                 lines.append(self.of(remote, _NEVER_ANSWERED))
@@ -71,12 +71,12 @@ class Lines:
             ]
         return lines
 
-    def versions(self) -> list[Say]:
+    def versions(self) -> list[OutputLine]:
         """Return the version of every peer, after an empty line."""
-        lines = [Say(text="")]
+        lines = [OutputLine(text="")]
         for remote in self._remotes:
             if remote.info is None:
-                lines += [self.of(remote, "response message not received"), Say(text="")]
+                lines += [self.of(remote, "response message not received"), OutputLine(text="")]
             else:
                 lines.append(self.of(remote, _escaped(remote.info)))
         return lines
@@ -102,7 +102,7 @@ def _loss_so_far(remote: Remote, cast: Cast) -> int:
     return loss_percent(sent, tally.received)
 
 
-def _statistics(remote: Remote, cast: Cast, tally: Tally) -> str:
+def _statistics(remote: Remote, cast: Cast, tally: AnswerCounters) -> str:
     sent, received, trips = remote.sent, tally.received, tally.trips
     times = (0.0,) * 4
     if trips.count:

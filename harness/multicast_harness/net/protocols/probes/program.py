@@ -38,7 +38,7 @@ class Endpoint:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class SocketsWanted:
+class SocketSpec:
     """The sockets that must be open before a program starts.
 
     The main socket is bound to ``local`` and ``port``. A port of 0 selects any free port, and a ``local`` of
@@ -72,11 +72,11 @@ class SocketsWanted:
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
-class Incoming:
+class IncomingDatagram:
     """A received datagram, with its sender and whether it arrived on the group socket.
 
     ``hops`` is the remaining TTL or hop limit, or None if unknown. ``to`` is the local destination address if
-    the socket is bound to all addresses (``SocketsWanted.local`` is None).
+    the socket is bound to all addresses (``SocketSpec.local`` is None).
     """
 
     payload: bytes
@@ -121,7 +121,7 @@ class Leave(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Say(Event):
+class OutputLine(Event):
     """A line of output without its newline. If ``error`` is true, it goes to standard error."""
 
     text: str
@@ -129,7 +129,7 @@ class Say(Event):
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
-class Asked(Event):
+class RequestSent(Event):
     """A request was sent to ``peer``. Sequence numbers start at 1 for each peer."""
 
     peer: Address
@@ -137,7 +137,7 @@ class Asked(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AskedAll(Event):
+class RequestSentToAll(Event):
     """One message was sent to all of these peers, each of which should answer or receive it."""
 
     peers: tuple[Address, ...]
@@ -145,7 +145,7 @@ class AskedAll(Event):
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
-class Answered(Event):
+class AnswerReceived(Event):
     """An answer was received and counted.
 
     ``distance`` is in hops, or None if unknown. ``size`` is the UDP payload size in bytes. mcfirst sends no
@@ -161,7 +161,7 @@ class Answered(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Figures(Event):
+class PeerStatistics(Event):
     """A tool's final statistics for one peer and ``Cast``.
 
     ``first`` is the sequence number of the first answer, or None if there was none. ``received`` excludes
@@ -187,7 +187,7 @@ class Figures(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Ended(Event):
+class ProgramExited(Event):
     """The tool has exited with this status and produces no further effects."""
 
     status: int
@@ -201,11 +201,11 @@ class Program(Protocol):
 
     The driver calls ``start`` first and only once, with the port that the main socket is bound to. After
     every call it checks ``next_deadline`` and calls ``tick`` at that time. Input that does not conform to the
-    protocol is ignored. After ``Ended``, no method returns any effects.
+    protocol is ignored. After ``ProgramExited``, no method returns any effects.
     """
 
     @property
-    def sockets(self) -> SocketsWanted:
+    def sockets(self) -> SocketSpec:
         """The sockets that must be open before the program starts."""
         ...
 
@@ -213,7 +213,7 @@ class Program(Protocol):
         """Start the program."""
         ...
 
-    def receive(self, datagram: Incoming, now: float) -> Iterable[Effect]:
+    def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
         """Process a received datagram."""
         ...
 
@@ -230,7 +230,7 @@ class Program(Protocol):
         ...
 
     def interrupt(self, now: float) -> Iterable[Effect]:
-        """Exit as on SIGINT, returning the final output and ``Ended``."""
+        """Exit as on SIGINT, returning the final output and ``ProgramExited``."""
         ...
 
     def report(self, now: float) -> Iterable[Effect]:

@@ -13,18 +13,18 @@ from __future__ import annotations
 import errno
 from collections.abc import Iterable
 
-from multicast_harness.net.protocols.probes.kernel_errors import refusal
+from multicast_harness.net.protocols.probes.kernel_errors import socket_error_lines
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
-    Asked,
+    AnswerReceived,
     Cast,
     Effect,
-    Ended,
     Endpoint,
-    Incoming,
+    IncomingDatagram,
     Join,
-    Say,
-    SocketsWanted,
+    OutputLine,
+    ProgramExited,
+    RequestSent,
+    SocketSpec,
     Transmit,
 )
 from multicast_harness.net.protocols.probes.ssmping_config import (
@@ -33,7 +33,7 @@ from multicast_harness.net.protocols.probes.ssmping_config import (
     SsmpingServerConfig,
 )
 from multicast_harness.net.protocols.probes.ssmping_server import SsmpingServer
-from multicast_harness.net.protocols.probes.ssmping_statistics import Account, milliseconds
+from multicast_harness.net.protocols.probes.ssmping_statistics import AnswerStatistics, milliseconds
 from multicast_harness.net.wire import ssmping
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address
@@ -58,7 +58,7 @@ class SsmpingClient:
 
     def __init__(self, config: SsmpingConfig) -> None:
         self._config = config
-        self._accounts = {Cast.UNICAST: Account(), Cast.MULTICAST: Account()}
+        self._accounts = {Cast.UNICAST: AnswerStatistics(), Cast.MULTICAST: AnswerStatistics()}
         self._to = Endpoint(address=config.server, port=config.port)
         self._sent = 0
         self._request_bytes = len(self._request(0.0))
@@ -69,10 +69,10 @@ class SsmpingClient:
         """The version that the server reported, or None if it has not reported one."""
 
     @property
-    def sockets(self) -> SocketsWanted:
+    def sockets(self) -> SocketSpec:
         """The sockets to open: one connected to the server, and a group socket on the same port."""
         config = self._config
-        return SocketsWanted(
+        return SocketSpec(
             version=config.server.version,
             local=config.local,
             group=config.joined,
@@ -89,8 +89,8 @@ class SsmpingClient:
         pinged = "S" if config.source else str(config.server)
         return [
             Join(group=config.joined, source=config.source),
-            Say(text=f"{config.name} joined (S,G) = {joined}"),
-            Say(text=f"pinging {pinged} from {config.local}"),
+            OutputLine(text=f"{config.name} joined (S,G) = {joined}"),
+            OutputLine(text=f"pinging {pinged} from {config.local}"),
             *self.tick(now),
         ]
 
@@ -104,7 +104,7 @@ class SsmpingClient:
         self._sent += 1
         return [
             Transmit(payload=self._request(now), to=self._to),
-            Asked(peer=self._config.server, sequence=self._sent),
+            RequestSent(peer=self._config.server, sequence=self._sent),
         ]
 
     def _request(self, now: float) -> bytes:
@@ -125,20 +125,20 @@ class SsmpingClient:
 
     # --- answers --------------------------------------------------------------------------------------------
 
-    def receive(self, datagram: Incoming, now: float) -> Iterable[Effect]:
+    def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
         """Count an answer, or print the reason why the datagram was rejected."""
         if self._over:
             return []
         data = datagram.payload[:_MAX_ANSWER_BYTES]
         cast = Cast.MULTICAST if datagram.by_group else Cast.UNICAST
         if (objection := self._rejection_reason(data, datagram.sender.address)) is not None:
-            return [Say(text=objection)]
+            return [OutputLine(text=objection)]
         try:
-            answer = ssmping.echo(data)
+            answer = ssmping.parse_reply(data)
         except Malformed:
             return []
         if answer.pid != self._config.pid:
-            return [Say(text=f"received someone else's {cast.value} reply")]
+            return [OutputLine(text=f"received someone else's {cast.value} reply")]
         if not 1 <= answer.sequence <= self._sent:
             return []
         return [*self._remarks(answer, len(data)), *self._account(answer, cast, datagram, now)]
@@ -151,18 +151,18 @@ class SsmpingClient:
             return f"ignoring packet from wrong host ({sender})"
         return None if data[0] == ssmping.REPLY else "received non-reply packet"
 
-    def _remarks(self, answer: Echo, size: int) -> list[Say]:
+    def _remarks(self, answer: Echo, size: int) -> list[OutputLine]:
         """Return the lines to print before the line for the answer."""
         lines = []
         if answer.server_version is not None and self.server_version is None:
             self.server_version = answer.server_version
-            lines.append(Say(text=f"Server version: {answer.server_version}"))
+            lines.append(OutputLine(text=f"Server version: {answer.server_version}"))
         wanted = self._config.size
         if wanted is not None and size != wanted:
-            lines.append(Say(text=f"Warning, requested packet size {wanted}, got {size}"))
+            lines.append(OutputLine(text=f"Warning, requested packet size {wanted}, got {size}"))
         return lines
 
-    def _account(self, answer: Echo, cast: Cast, datagram: Incoming, now: float) -> list[Effect]:
+    def _account(self, answer: Echo, cast: Cast, datagram: IncomingDatagram, now: float) -> list[Effect]:
         trip_us = max(0, _microseconds(now) - answer.stamp_us)
         distance = _distance(datagram.hops)
         account = self._accounts[cast]
@@ -173,7 +173,7 @@ class SsmpingClient:
             f"{cast.value:>9} from {datagram.sender.address}, seq={answer.sequence} "
             f"dist={-1 if distance is None else distance} time={milliseconds(trip_us)} ms"
         )
-        counted = Answered(
+        counted = AnswerReceived(
             peer=self._config.server,
             cast=cast,
             sequence=answer.sequence,
@@ -181,14 +181,14 @@ class SsmpingClient:
             distance=distance,
             duplicate=not is_new,
         )
-        return [Say(text=line if is_new else f"{line} (DUP!)"), counted]
+        return [OutputLine(text=line if is_new else f"{line} (DUP!)"), counted]
 
     def refused(self, error: int, now: float) -> Iterable[Effect]:
         """Print a socket error."""
         del now
         if self._over:
             return []
-        return refusal("recv failed" if error in _ICMP_ERRORS else "send", error)
+        return socket_error_lines("recv failed" if error in _ICMP_ERRORS else "send", error)
 
     # --- shutdown -------------------------------------------------------------------------------------------
 
@@ -202,7 +202,10 @@ class SsmpingClient:
 
     def _end(self, now: float) -> list[Effect]:
         self._over = True
-        return [*self._statistics(now), Ended(status=0 if self._accounts[Cast.MULTICAST].received else 1)]
+        return [
+            *self._statistics(now),
+            ProgramExited(status=0 if self._accounts[Cast.MULTICAST].received else 1),
+        ]
 
     def _statistics(self, now: float) -> list[Effect]:
         unicast, multicast = self._accounts[Cast.UNICAST], self._accounts[Cast.MULTICAST]
@@ -215,18 +218,18 @@ class SsmpingClient:
             f"   {unicast.received} packets received, {unicast.loss(sent)}% packet loss",
         ]
         if unicast.received:
-            lines.append(unicast.trips())
+            lines.append(unicast.rtt_line())
         lines.append("multicast:")
         if multicast.received:
             lines.append(
                 f"   {multicast.received} packets received, {multicast.loss_since_first(sent)}% packet loss "
                 f"since first mc packet (seq {multicast.first}) recvd"
             )
-            lines.append(multicast.trips())
+            lines.append(multicast.rtt_line())
         else:
             lines.append("   0 packets received, 100% packet loss")
-        figures = (account.figures(server, cast, sent) for cast, account in self._accounts.items())
-        return [*(Say(text=line) for line in lines), *figures]
+        figures = (account.statistics(server, cast, sent) for cast, account in self._accounts.items())
+        return [*(OutputLine(text=line) for line in lines), *figures]
 
 
 def _microseconds(time_s: float) -> int:

@@ -2,8 +2,8 @@
 
 Both answers echo the request. A client may request longer answers, with the server's version or padded to as
 much as 64 KiB, so an attacker who spoofs a client address could flood a third party. Longer answers are
-therefore rate-limited (docs/internals/decisions/0014-no-amplification.md). The second answer is also sent only to
-multicast addresses, whereas the original sends it to any address with the right suffix.
+therefore rate-limited (docs/internals/decisions/0014-no-amplification.md). The second answer is also sent
+only to multicast addresses, whereas the original sends it to any address with the right suffix.
 """
 
 from __future__ import annotations
@@ -11,20 +11,20 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
-from multicast_harness.net.protocols.probes.kernel_errors import refusal
+from multicast_harness.net.protocols.probes.kernel_errors import socket_error_lines
 from multicast_harness.net.protocols.probes.program import (
     Effect,
-    Ended,
     Endpoint,
-    Incoming,
-    Say,
-    SocketsWanted,
+    IncomingDatagram,
+    OutputLine,
+    ProgramExited,
+    SocketSpec,
     Transmit,
 )
 from multicast_harness.net.protocols.probes.ssmping_config import SsmpingServerConfig
 from multicast_harness.net.wire import ssmping
 from multicast_harness.net.wire.membership import Address
-from multicast_harness.net.wire.ssmping import DEFAULT_GROUPS, Wishes
+from multicast_harness.net.wire.ssmping import DEFAULT_GROUPS, RequestOptions
 
 _BURST = 3
 """The burst of longer answers allowed per client, which tolerates clock drift relative to the server."""
@@ -33,7 +33,7 @@ _ANSWERS = 2
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Served:
+class ServerCounters:
     """Server counters: requests, payload bytes received and sent, and longer answers sent and withheld."""
 
     requests: int = 0
@@ -50,13 +50,13 @@ class SsmpingServer:
         self._config = config
         self._limiter = _RateLimiter(config)
         self._over = False
-        self.served = Served()
+        self.served = ServerCounters()
 
     @property
-    def sockets(self) -> SocketsWanted:
+    def sockets(self) -> SocketSpec:
         """One socket on the server's port, with loopback so that local clients also receive multicast."""
         config = self._config
-        return SocketsWanted(
+        return SocketSpec(
             version=config.version, local=config.local, port=config.port, hops=config.hops, loop=True
         )
 
@@ -65,28 +65,30 @@ class SsmpingServer:
         del now, port
         return []
 
-    def receive(self, datagram: Incoming, now: float) -> Iterable[Effect]:
+    def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
         """Answer a request to the client, and also to the requested group if that group is valid."""
         request, client = datagram.payload, datagram.sender
-        wishes = None if self._over else ssmping.wishes(request)
+        wishes = None if self._over else ssmping.parse_request(request)
         if wishes is None:
             return []
         granted = self._grant(wishes, len(request), client.address, now)
         answer = ssmping.reply(request, granted)
         group = DEFAULT_GROUPS[self._config.version] if wishes.group is None else wishes.group
         effects: list[Effect] = [
-            Say(text=f"received request from {client.address}"),
+            OutputLine(text=f"received request from {client.address}"),
             Transmit(payload=answer, to=client, source=datagram.to),
         ]
         if group.version == self._config.version and ssmping.is_served(group):
             to = Endpoint(address=group, port=client.port)
             effects.append(Transmit(payload=answer, to=to, source=datagram.to))
         else:
-            effects.append(Say(text=f"received request with invalid group address {group}"))
+            effects.append(OutputLine(text=f"received request with invalid group address {group}"))
         self._count(request, answer, sum(isinstance(effect, Transmit) for effect in effects))
         return effects
 
-    def _grant(self, wishes: Wishes, request_bytes: int, client: Address, now: float) -> Wishes:
+    def _grant(
+        self, wishes: RequestOptions, request_bytes: int, client: Address, now: float
+    ) -> RequestOptions:
         """Return the granted options: all of them, or only those that do not lengthen the answer."""
         length = wishes.reply_bytes(request_bytes)
         if length <= request_bytes:
@@ -96,7 +98,7 @@ class SsmpingServer:
             self.served = replace(served, longer=served.longer + 1)
             return wishes
         self.served = replace(served, withheld=served.withheld + 1)
-        return Wishes(group=wishes.group)
+        return RequestOptions(group=wishes.group)
 
     def _count(self, request: bytes, answer: bytes, answers: int) -> None:
         served = self.served
@@ -110,7 +112,7 @@ class SsmpingServer:
     def refused(self, error: int, now: float) -> Iterable[Effect]:
         """Print a socket error."""
         del now
-        return [] if self._over else refusal("sendto", error)
+        return [] if self._over else socket_error_lines("sendto", error)
 
     def tick(self, now: float) -> Iterable[Effect]:
         """Do nothing, because the server has no timers."""
@@ -127,7 +129,7 @@ class SsmpingServer:
         if self._over:
             return []
         self._over = True
-        return [Ended(status=0)]
+        return [ProgramExited(status=0)]
 
     def report(self, now: float) -> Iterable[Effect]:
         """Return no output, because the server prints no statistics."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness.net.protocols.probes.program import Cast, Figures
+from multicast_harness.net.protocols.probes.program import Cast, PeerStatistics
 from multicast_harness.net.wire.membership import Address
 
 _DUPLICATE_WINDOW = 100
@@ -28,7 +28,7 @@ def square_root(number: int) -> int:
     return root + 1 if root > 0 and number == (root + 1) ** 2 - 1 else root
 
 
-class Account:
+class AnswerStatistics:
     """The answer statistics for one ``Cast``."""
 
     def __init__(self) -> None:
@@ -77,15 +77,15 @@ class Account:
             return 0
         return square_root(self._squares // self.received - self._mean_us**2)
 
-    def trips(self) -> str:
+    def rtt_line(self) -> str:
         """Format the line of round-trip statistics."""
         times = (self._min_us, self._mean_us, self._max_us, self._deviation_us)
         return f"   rtt min/avg/max/std-dev = {'/'.join(milliseconds(time) for time in times)} ms"
 
-    def figures(self, peer: Address, cast: Cast, sent: int) -> Figures:
-        """Return the statistics as a ``Figures`` event."""
+    def statistics(self, peer: Address, cast: Cast, sent: int) -> PeerStatistics:
+        """Return the statistics as a ``PeerStatistics`` event."""
         some = self.received > 0
-        return Figures(
+        return PeerStatistics(
             peer=peer,
             cast=cast,
             sent=sent,

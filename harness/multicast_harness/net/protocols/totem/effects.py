@@ -8,7 +8,7 @@ from enum import Enum
 from multicast_harness.net.wire.totem import Message, RingId
 
 
-class Why(Enum):
+class GatherReason(Enum):
     """The reason why a node abandons its ring to form a new one.
 
     The values are stored in run.jsonl and read back, so they must not change.
@@ -25,14 +25,14 @@ class Why(Enum):
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
-class ToAll:
+class SendToAll:
     """Send a message to the multicast group or, with the udpu transport, to each configured node."""
 
     message: Message
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
-class ToNode:
+class SendToNode:
     """Send a token to one node."""
 
     node: int
@@ -51,11 +51,11 @@ class Delivered:
 class Gathering:
     """The node is not in a ring and is trying to form one."""
 
-    why: Why
+    why: GatherReason
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Formed:
+class RingInstalled:
     """The node has entered a new ring. ``joined`` and ``left`` are relative to its previous ring."""
 
     ring: RingId
@@ -65,7 +65,7 @@ class Formed:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Asked:
+class RetransmitRequested:
     """The received token requests retransmission of these messages (corosync's "Retransmit List")."""
 
     sequences: tuple[int, ...]
@@ -76,4 +76,4 @@ class Reopen:
     """Reopen the sockets, as corosync does on token loss. This makes the host report its group again."""
 
 
-Effect = ToAll | ToNode | Delivered | Gathering | Formed | Asked | Reopen
+Effect = SendToAll | SendToNode | Delivered | Gathering | RingInstalled | RetransmitRequested | Reopen

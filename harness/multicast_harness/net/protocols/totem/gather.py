@@ -17,14 +17,14 @@ class Gather:
         self._agreed = {node}
 
     @property
-    def wanted(self) -> tuple[int, ...]:
+    def proposed(self) -> tuple[int, ...]:
         """The members of the proposed ring, with the representative first."""
         return tuple(sorted(self.nodes - self.failed))
 
     @property
     def is_agreed(self) -> bool:
         """Whether all proposed members have sent the same proposal."""
-        return self._agreed.issuperset(self.wanted)
+        return self._agreed.issuperset(self.proposed)
 
     def begin(self) -> None:
         """Start a new round in which no other node has agreed yet."""
@@ -38,7 +38,7 @@ class Gather:
         """Record that a node agrees with this node's proposal."""
         self._agreed.add(node)
 
-    def give_up_silent(self) -> None:
+    def fail_unresponsive(self) -> None:
         """Mark the nodes that have not agreed in time as failed."""
         self.failed |= self.nodes - self._agreed
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from multicast_harness.net.wire.totem import Multicast
 
-LONGEST_LOG = 16384
+MAX_LOG_LENGTH = 16384
 """The maximum number of messages beyond those that all nodes have received (QUEUE_RTR_ITEMS_SIZE_MAX)."""
 
 
@@ -25,7 +25,7 @@ class MessageLog:
     @property
     def limit(self) -> int:
         """The highest sequence number that can currently be valid."""
-        return self.released_up_to + LONGEST_LOG
+        return self.released_up_to + MAX_LOG_LENGTH
 
     def get(self, sequence: int) -> Multicast | None:
         """Return a stored message, or None if it is missing or has been released."""

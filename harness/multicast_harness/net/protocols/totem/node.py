@@ -21,23 +21,23 @@ from typing import assert_never
 
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.effects import (
-    Asked,
     Delivered,
     Effect,
-    Formed,
     Gathering,
+    GatherReason,
     Reopen,
-    ToAll,
-    ToNode,
-    Why,
+    RetransmitRequested,
+    RingInstalled,
+    SendToAll,
+    SendToNode,
 )
 from multicast_harness.net.protocols.totem.flow import FlowControl
 from multicast_harness.net.protocols.totem.gather import Gather
 from multicast_harness.net.protocols.totem.messages import MessageLog
 from multicast_harness.net.protocols.totem.recovery import Recovery
 from multicast_harness.net.wire.totem import (
-    MOST_RETRANSMITS,
-    NOBODY,
+    MAX_RETRANSMITS,
+    NO_NODE,
     CommitToken,
     HoldCancel,
     Join,
@@ -49,7 +49,7 @@ from multicast_harness.net.wire.totem import (
     Token,
 )
 
-_FROM_OTHERS = frozenset({Why.JOIN, Why.MERGE, Why.FOREIGN_MESSAGE})
+_FROM_OTHERS = frozenset({GatherReason.JOIN, GatherReason.MERGE, GatherReason.FOREIGN_MESSAGE})
 _RING_STEP = 4
 """The increment from the highest ring sequence number seen to that of a new ring."""
 
@@ -108,7 +108,7 @@ class TotemNode:
 
     def start(self, now: float) -> list[Effect]:
         """Start looking for other nodes."""
-        self._enter_gather(Why.STARTED, now)
+        self._enter_gather(GatherReason.STARTED, now)
         return self._take_effects(now)
 
     def send(self, data: bytes, now: float) -> list[Effect]:
@@ -153,7 +153,7 @@ class TotemNode:
                 self._on_join(message, now)
             case MergeDetect():
                 if message.ring != self.ring:
-                    self._on_foreign_node(message.sender, Why.MERGE, now)
+                    self._on_foreign_node(message.sender, GatherReason.MERGE, now)
             case CommitToken():
                 self._on_commit_token(message, now)
             case HoldCancel():
@@ -184,13 +184,13 @@ class TotemNode:
                 self._forward_token(self._token)
             case _Timer.MERGE:
                 if self.state is State.OPERATIONAL and self.ring.representative == self.node:
-                    self._effects.append(ToAll(message=MergeDetect(sender=self.node, ring=self.ring)))
+                    self._effects.append(SendToAll(message=MergeDetect(sender=self.node, ring=self.ring)))
             case _:
                 assert_never(timer)
 
     # --- looking for a ring ---------------------------------------------------------------------------------
 
-    def _enter_gather(self, why: Why, now: float) -> None:
+    def _enter_gather(self, why: GatherReason, now: float) -> None:
         answers_others = self.state is State.GATHER and why in _FROM_OTHERS
         self.state = State.GATHER
         self._recovery = None
@@ -216,27 +216,27 @@ class TotemNode:
             sender=self.node, nodes=nodes, failed=failed, ring_sequence=self.ring.sequence, leaving=True
         )
         self._timers.clear()
-        self._effects.append(ToAll(message=goodbye))
+        self._effects.append(SendToAll(message=goodbye))
 
     def _consensus_expired(self, now: float) -> None:
         if self._gather.is_agreed:  # only the representative's commit token is missing
             self._gather.begin()
             self._timers[_Timer.TOKEN] = now + self._config.token_s
         else:
-            self._gather.give_up_silent()
-            self._enter_gather(Why.CONSENSUS_EXPIRED, now)
+            self._gather.fail_unresponsive()
+            self._enter_gather(GatherReason.CONSENSUS_EXPIRED, now)
 
     def _token_lost(self, now: float) -> None:
         if self.state is State.GATHER:
             self._consensus_expired(now)
-            self._enter_gather(Why.CONSENSUS_EXPIRED, now)
+            self._enter_gather(GatherReason.CONSENSUS_EXPIRED, now)
         elif self.state is State.OPERATIONAL:
             self._effects.append(Reopen())
-            self._enter_gather(Why.TOKEN_LOST, now)
+            self._enter_gather(GatherReason.TOKEN_LOST, now)
         else:
-            self._enter_gather(Why.TOKEN_LOST_WHILE_FORMING, now)
+            self._enter_gather(GatherReason.TOKEN_LOST_WHILE_FORMING, now)
 
-    def _on_foreign_node(self, sender: int, why: Why, now: float) -> None:
+    def _on_foreign_node(self, sender: int, why: GatherReason, now: float) -> None:
         """Handle a message that reveals a node outside the ring."""
         new = sender not in self._gather.nodes
         if self.state is State.OPERATIONAL or (self.state is State.GATHER and new):
@@ -256,7 +256,7 @@ class TotemNode:
                 nodes = () if self._commit is None else self._commit.nodes
                 if join.sender in nodes and join.ring_sequence >= self.ring.sequence:
                     self._merge_join(join, now)
-                    self._enter_gather(Why.JOIN, now)
+                    self._enter_gather(GatherReason.JOIN, now)
 
     def _merge_join(self, join: Join, now: float) -> None:
         gather = self._gather
@@ -267,18 +267,18 @@ class TotemNode:
                 gather.misses_messages = False
                 gather.restart((self.node,))
                 self._propose(now)
-            elif gather.is_agreed and gather.wanted[:1] == (self.node,):
+            elif gather.is_agreed and gather.proposed[:1] == (self.node,):
                 self._propose(now)
         elif gather.learn(join, frozenset(self.members)):
-            self._enter_gather(Why.JOIN, now)
+            self._enter_gather(GatherReason.JOIN, now)
         if self.state is State.OPERATIONAL:
-            self._enter_gather(Why.JOIN, now)
+            self._enter_gather(GatherReason.JOIN, now)
 
     # --- forming a ring -------------------------------------------------------------------------------------
 
     def _propose(self, now: float) -> None:
         """As the representative, send a commit token around the nodes that agreed."""
-        nodes = self._gather.wanted
+        nodes = self._gather.proposed
         ring = RingId(self.node, self._highest_ring + _RING_STEP)
         states = (OldState(),) * len(nodes)
         self._enter_commit(
@@ -289,7 +289,7 @@ class TotemNode:
         match self.state:
             case State.GATHER:
                 newer = token.ring.sequence > self.ring.sequence
-                if token.nodes == self._gather.wanted and newer and token.visited < len(token.nodes):
+                if token.nodes == self._gather.proposed and newer and token.visited < len(token.nodes):
                     self._enter_commit(token, now)
             case State.COMMIT:
                 if token.ring == self.ring and token.visited == len(token.nodes):
@@ -361,7 +361,7 @@ class TotemNode:
 
     def _enter_operational(self, recovery: Recovery) -> None:
         """Deliver the old ring's remaining messages, then the new membership."""
-        recovery.give_back(self._log)
+        recovery.restore_messages(self._log)
         self._deliver(self._log.highest)
         self._deliver(self._log.highest, of=recovery.from_old_ring)
         members, before = recovery.nodes, recovery.from_old_ring
@@ -375,7 +375,7 @@ class TotemNode:
         self._log.release(self._delivered_up_to)
         self._old_ring = self.ring
         self._recovery = None
-        self._effects.append(Formed(ring=self.ring, members=members, joined=joined, left=left))
+        self._effects.append(RingInstalled(ring=self.ring, members=members, joined=joined, left=left))
 
     # --- in a ring ------------------------------------------------------------------------------------------
 
@@ -392,7 +392,9 @@ class TotemNode:
         if self._recovery is None:
             log.release(min(token.all_received_up_to, self._last_received, self._delivered_up_to))
         if token.retransmit:
-            self._effects.append(Asked(sequences=tuple(number for _, number in token.retransmit)))
+            self._effects.append(
+                RetransmitRequested(sequences=tuple(number for _, number in token.retransmit))
+            )
         allowed = self._flow.allowed(token, self._backlog())
         again = self._retransmit(token, log, allowed)
         allowed -= again
@@ -402,7 +404,7 @@ class TotemNode:
         if self._is_stuck(token, log):
             self._gather.misses_messages = True
             self._gather.failed.add(self.node)
-            self._enter_gather(Why.FAILED_TO_RECEIVE, now)
+            self._enter_gather(GatherReason.FAILED_TO_RECEIVE, now)
             return
         self._rotation = token.rotation
         token.rotation += 1
@@ -440,13 +442,13 @@ class TotemNode:
         for request in tuple(token.retransmit):
             message = log.get(request[1]) if request[0] == self.ring else None
             if message is not None and sent < allowed:
-                self._effects.append(ToAll(message=message))
+                self._effects.append(SendToAll(message=message))
                 token.retransmit.remove(request)
                 sent += 1
         if log.complete_up_to >= token.sequence:
             return sent
         missing = log.missing(token.sequence, self._config.misses)
-        while len(token.retransmit) < MOST_RETRANSMITS and (sequence := next(missing, None)) is not None:
+        while len(token.retransmit) < MAX_RETRANSMITS and (sequence := next(missing, None)) is not None:
             wish = (self.ring, sequence)
             if wish not in token.retransmit:
                 token.retransmit.append(wish)
@@ -468,24 +470,24 @@ class TotemNode:
                 encapsulated=recovery is not None,
             )
             log.add(message)
-            self._effects.append(ToAll(message=message))
+            self._effects.append(SendToAll(message=message))
         return count
 
     def _is_stuck(self, token: Token, log: MessageLog) -> bool:
         """Record this node's progress in the token. Return whether it has stalled the ring for too long."""
         before, self._last_received = self._last_received, token.all_received_up_to
         behind = log.complete_up_to < token.all_received_up_to
-        if behind or token.held_back_by in (self.node, NOBODY):
+        if behind or token.held_back_by in (self.node, NO_NODE):
             token.all_received_up_to = log.complete_up_to
-            token.held_back_by = NOBODY if log.complete_up_to == token.sequence else self.node
-        stands = token.all_received_up_to == before and token.held_back_by != NOBODY
+            token.held_back_by = NO_NODE if log.complete_up_to == token.sequence else self.node
+        stands = token.all_received_up_to == before and token.held_back_by != NO_NODE
         self._stuck_visits = self._stuck_visits + 1 if stands else 0
         limit = self._config.most_visits_without_progress
         return self._stuck_visits > limit and token.held_back_by == self.node
 
     def _on_multicast(self, message: Multicast, now: float) -> None:
         if message.ring != self.ring:
-            self._on_foreign_node(message.sender, Why.FOREIGN_MESSAGE, now)
+            self._on_foreign_node(message.sender, GatherReason.FOREIGN_MESSAGE, now)
         elif self._recovery is not None:
             if message.encapsulated:  # other messages are requested again once the new ring is formed
                 self._recovery.log.add(message)
@@ -515,7 +517,7 @@ class TotemNode:
             self._to_all(HoldCancel(sender=self.node, ring=self.ring))
 
     def _to_all(self, message: Message) -> None:
-        self._effects.append(ToAll(message=message))
+        self._effects.append(SendToAll(message=message))
         self._own.append(message)
 
     def _forward_token(self, token: Token | CommitToken | None) -> None:
@@ -524,7 +526,7 @@ class TotemNode:
         if self._next == self.node:
             self._own.append(token)
         else:
-            self._effects.append(ToNode(node=self._next, message=token))
+            self._effects.append(SendToNode(node=self._next, message=token))
 
     def _retransmit_token(self, now: float) -> None:
         if self.state is not State.GATHER:

@@ -18,7 +18,7 @@ _HEADS = _HEAD.size + _LENGTH.size
 _IP_AND_UDP = {4: 28, 6: 48}
 
 
-def room(net_mtu: int, version: int) -> int:
+def payload_capacity(net_mtu: int, version: int) -> int:
     """Return the number of message bytes that fit in one packet.
 
     Space is reserved for two Totem headers, because a message that is retransmitted in a new ring is wrapped
@@ -28,7 +28,7 @@ def room(net_mtu: int, version: int) -> int:
     return max(1, net_mtu - headers)
 
 
-def divide(data: bytes, size: int) -> Iterator[bytes]:
+def fragment(data: bytes, size: int) -> Iterator[bytes]:
     """Yield the packets of one message, each with at most ``size`` bytes of it."""
     parts = [data[start : start + size] for start in range(0, len(data), size)] or [b""]
     for number, part in enumerate(parts):

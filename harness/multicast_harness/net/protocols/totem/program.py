@@ -16,31 +16,31 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
-    AskedAll,
+    AnswerReceived,
     Cast,
     Effect,
-    Ended,
     Endpoint,
     Event,
-    Figures,
-    Incoming,
+    IncomingDatagram,
     Join,
-    SocketsWanted,
+    PeerStatistics,
+    ProgramExited,
+    RequestSentToAll,
+    SocketSpec,
     Transmit,
 )
 from multicast_harness.net.protocols.totem import effects as ring
 from multicast_harness.net.protocols.totem.config import TotemConfig
-from multicast_harness.net.protocols.totem.messages import LONGEST_LOG
+from multicast_harness.net.protocols.totem.messages import MAX_LOG_LENGTH
 from multicast_harness.net.protocols.totem.node import State, TotemNode
-from multicast_harness.net.protocols.totem.packing import Assembler, divide, room
+from multicast_harness.net.protocols.totem.packing import Assembler, fragment, payload_capacity
 from multicast_harness.net.wire import totem
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address
 
 REAL_HOP_S = 0.0006
 """The token's time per hop, measured with corosync 3.1.7 on a single machine under load."""
-_LARGEST_WINDOW = LONGEST_LOG // 4
+_LARGEST_WINDOW = MAX_LOG_LENGTH // 4
 """Upper bound for the window. A ring stops sending when its messages could overflow a node's log."""
 _NUMBER_BYTES = 4
 _TOKEN_HOPS = 64
@@ -79,10 +79,10 @@ class RingFormed(Event):
 class RingLost(Event):
     """The node has abandoned its ring and is trying to form another."""
 
-    why: ring.Why
+    why: ring.GatherReason
 
 
-def paced(config: TotemConfig, hop_s: float) -> TotemConfig:
+def scale_for_hop_time(config: TotemConfig, hop_s: float) -> TotemConfig:
     """Scale the rotation counts so that they represent the same durations with a hop time of ``hop_s``.
 
     The message limits are raised to match the throughput of a real ring. While a ring forms, one join message
@@ -133,9 +133,9 @@ class ClusterNode:
         self._senders = frozenset(map(int, config.nodes))
         """The node addresses as integers, for faster lookup."""
         self._peers = tuple(address for address in config.nodes if address != config.own)
-        self._node = TotemNode(self._own, paced(config.ring, config.hop_s))
+        self._node = TotemNode(self._own, scale_for_hop_time(config.ring, config.hop_s))
         self._assembler = Assembler()
-        self._room = room(config.net_mtu, config.own.version)
+        self._room = payload_capacity(config.net_mtu, config.own.version)
         self._tokens: list[tuple[float, totem.Message]] = []
         self._endpoints = tuple(Endpoint(address=address, port=config.port) for address in config.nodes)
         self._to_all = tuple(
@@ -151,14 +151,14 @@ class ClusterNode:
         self._ended = False
 
     @property
-    def sockets(self) -> SocketsWanted:
+    def sockets(self) -> SocketSpec:
         """The sockets to open: one on the host's address for tokens, and one for the group.
 
         If there is a group, all datagrams are sent from ``port - 1``.
         """
         config = self._config
         to_group = config.group is not None
-        return SocketsWanted(
+        return SocketSpec(
             version=config.own.version,
             local=config.own,
             port=config.port,
@@ -178,7 +178,7 @@ class ClusterNode:
         joined = () if self._config.group is None else (Join(group=self._config.group),)
         return [*joined, *self._apply_effects(self._node.start(now))]
 
-    def receive(self, datagram: Incoming, now: float) -> Iterable[Effect]:
+    def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
         """Process a datagram from another node. Tokens are queued for ``hop_s`` before being processed."""
         if self._ended or int(datagram.sender.address) not in self._senders:
             return ()
@@ -225,7 +225,7 @@ class ClusterNode:
         """Report the number of messages received from each node."""
         del now
         return [
-            Figures(peer=peer, cast=self._cast, sent=self._sent, received=self._received[number])
+            PeerStatistics(peer=peer, cast=self._cast, sent=self._sent, received=self._received[number])
             for number, peer in enumerate(self._config.nodes, 1)
             if number != self._own
         ]
@@ -236,15 +236,15 @@ class ClusterNode:
             return []
         goodbye = self._apply_effects(self._node.leave(now))
         self._ended = True
-        return [*goodbye, *self.report(now), Ended(status=0)]
+        return [*goodbye, *self.report(now), ProgramExited(status=0)]
 
     # --- helpers --------------------------------------------------------------------------------------------
 
     def _send(self, now: float) -> list[Effect]:
         self._sent += 1
-        effects: list[Effect] = [AskedAll(peers=self._peers, sequence=self._sent)]
+        effects: list[Effect] = [RequestSentToAll(peers=self._peers, sequence=self._sent)]
         data = self._sent.to_bytes(_NUMBER_BYTES, "little").ljust(self._config.size, b"\0")
-        for part in divide(data, self._room):
+        for part in fragment(data, self._room):
             effects += self._apply_effects(self._node.send(part, now))
         return effects
 
@@ -256,20 +256,20 @@ class ClusterNode:
                 case ring.Delivered():
                     if effect.sender != self._own:
                         self._deliver(effect, done)
-                case ring.ToAll():
+                case ring.SendToAll():
                     payload = _pack(effect.message)
                     done += [Transmit(payload=payload, to=endpoint) for endpoint in self._to_all]
-                case ring.ToNode():
+                case ring.SendToNode():
                     endpoint = self._endpoints[effect.node - 1]
                     done.append(Transmit(payload=_pack(effect.message), to=endpoint))
-                case ring.Formed():
+                case ring.RingInstalled():
                     self._is_in_ring = True
                     members = tuple(nodes[number - 1] for number in effect.members)
                     done.append(RingFormed(ring=str(effect.ring), members=members))
                 case ring.Gathering() if self._is_in_ring:
                     self._is_in_ring = False
                     done.append(RingLost(why=effect.why))
-                case ring.Gathering() | ring.Asked() | ring.Reopen():
+                case ring.Gathering() | ring.RetransmitRequested() | ring.Reopen():
                     pass
         return done
 
@@ -281,4 +281,4 @@ class ClusterNode:
         self._received[effect.sender] += 1
         number = int.from_bytes(data[:_NUMBER_BYTES], "little")
         peer = self._config.nodes[effect.sender - 1]
-        done.append(Answered(peer=peer, cast=self._cast, sequence=number, size=len(data)))
+        done.append(AnswerReceived(peer=peer, cast=self._cast, sequence=number, size=len(data)))

@@ -57,7 +57,7 @@ class Recovery:
         self._rotations = self._rotations + 1 if settled else 0
         return self._rotations == _ROTATIONS
 
-    def give_back(self, log: MessageLog) -> None:
+    def restore_messages(self, log: MessageLog) -> None:
         """Add the recovered messages to the old ring's log."""
         for sequence in range(1, self.log.complete_up_to + 1):
             wrapped = self.log.get(sequence)

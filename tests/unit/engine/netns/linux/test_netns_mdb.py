@@ -7,7 +7,7 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from multicast_harness.engine.netns.linux.mdb import Member, MemberTable, RouterKind, RouterPort, parse
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import EVERY_SOURCE, FilterMode, SourceFilter
+from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 
 DUMP = bytes.fromhex(
     "a0000000560002000c0000003320000000000000020000005c0001002c000100280001000200000000000000ff0200000000"
@@ -102,10 +102,10 @@ def test_entries_are_put_together_as_the_kernel_tells_them() -> None:
         (entry(B, present=False, include=True), None),
         (entry(present=False, include=True), None),
         (entry(include=True), None),
-        (entry(), EVERY_SOURCE),
-        (entry(A, include=True), EVERY_SOURCE),
+        (entry(), ANY_SOURCE),
+        (entry(A, include=True), ANY_SOURCE),
         (entry(A, include=True, blocked=True), SourceFilter(sources=(A,))),
-        (entry(A, include=True), EVERY_SOURCE),
+        (entry(A, include=True), ANY_SOURCE),
         (entry(present=False), include(A)),
         (entry(A, present=False, include=True), None),
     ]

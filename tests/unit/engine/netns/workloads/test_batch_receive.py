@@ -16,7 +16,7 @@ def sock():
 
 @pytest.mark.parametrize("count", [0, 1, 3, 4, 5, 8, 9])
 def test_all_that_wait_come_in_order_each_with_its_own_length(monkeypatch, count):
-    monkeypatch.setattr(batch_receive, "AT_ONCE", 4)
+    monkeypatch.setattr(batch_receive, "BATCH_SIZE", 4)
     reader = batch_receive.BatchReader(6)
     sent = [bytes([number]) * (8 - number) for number in range(count)]
     here, there = socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)

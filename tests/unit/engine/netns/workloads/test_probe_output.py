@@ -5,7 +5,13 @@ from ipaddress import IPv4Address
 import pytest
 from multicast_harness.engine.common.probe_programs import KINDS
 from multicast_harness.engine.netns.workloads.probe_output import ToolOutput
-from multicast_harness.net.protocols.probes.program import Answered, Cast, Figures, Join, Say
+from multicast_harness.net.protocols.probes.program import (
+    AnswerReceived,
+    Cast,
+    Join,
+    OutputLine,
+    PeerStatistics,
+)
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness.plan.workloads.omping import PlanOmping
@@ -24,7 +30,7 @@ def told(kind, text, **settings):
 
 
 def lines(effects):
-    return [effect.text for effect in effects if isinstance(effect, Say)]
+    return [effect.text for effect in effects if isinstance(effect, OutputLine)]
 
 
 def of(kind, effects):
@@ -54,13 +60,13 @@ def test_asmping_says_every_line_and_what_it_means():
     effects = told(PlanAsmping, ASMPING)
     assert lines(effects) == ASMPING.splitlines()
     assert of(Join, effects) == [Join(group=IPv4Address("224.0.2.234"))]
-    assert of(Answered, effects) == [
-        Answered(peer=N1, cast=Cast.UNICAST, sequence=1, size=0, distance=0),
-        Answered(peer=N1, cast=Cast.UNICAST, sequence=2, size=0, distance=0),
-        Answered(peer=N1, cast=Cast.UNICAST, sequence=2, size=0, distance=0, duplicate=True),
-        Answered(peer=N1, cast=Cast.MULTICAST, sequence=2, size=0, distance=3),
+    assert of(AnswerReceived, effects) == [
+        AnswerReceived(peer=N1, cast=Cast.UNICAST, sequence=1, size=0, distance=0),
+        AnswerReceived(peer=N1, cast=Cast.UNICAST, sequence=2, size=0, distance=0),
+        AnswerReceived(peer=N1, cast=Cast.UNICAST, sequence=2, size=0, distance=0, duplicate=True),
+        AnswerReceived(peer=N1, cast=Cast.MULTICAST, sequence=2, size=0, distance=3),
     ]
-    unicast, multicast = of(Figures, effects)
+    unicast, multicast = of(PeerStatistics, effects)
     assert (unicast.cast, unicast.sent, unicast.received, unicast.duplicates, unicast.first) == (
         Cast.UNICAST,
         2,
@@ -92,13 +98,13 @@ OMPING = """\
 def test_omping_answers_are_told_once_and_figures_of_every_peer():
     effects = told(PlanOmping, OMPING)
     assert lines(effects) == [line for line in OMPING.splitlines() if ", seq=" not in line]
-    assert of(Answered, effects) == [
-        Answered(peer=N2, cast=Cast.UNICAST, sequence=1, size=69, distance=0),
-        Answered(peer=N2, cast=Cast.MULTICAST, sequence=3, size=69, distance=0),
+    assert of(AnswerReceived, effects) == [
+        AnswerReceived(peer=N2, cast=Cast.UNICAST, sequence=1, size=69, distance=0),
+        AnswerReceived(peer=N2, cast=Cast.MULTICAST, sequence=3, size=69, distance=0),
     ]
     assert [
         (one.peer, one.cast, one.sent, one.received, one.duplicates, one.first)
-        for one in of(Figures, effects)
+        for one in of(PeerStatistics, effects)
     ] == [
         (N2, Cast.UNICAST, 4, 4, 0, 1),
         (N2, Cast.MULTICAST, 4, 2, 1, 3),
@@ -109,7 +115,7 @@ def test_omping_answers_are_told_once_and_figures_of_every_peer():
 
 def test_a_silent_peer_of_a_broadcast_omping_has_figures_of_broadcast():
     effects = told(PlanOmping, "10.77.0.1 : response message never received", mode="ipbc")
-    assert [one.cast for one in of(Figures, effects)] == [Cast.UNICAST, Cast.BROADCAST]
+    assert [one.cast for one in of(PeerStatistics, effects)] == [Cast.UNICAST, Cast.BROADCAST]
 
 
 MCFIRST = """\
@@ -123,20 +129,22 @@ Received 100 bytes from 10.77.0.1 after 794.753 ms (ttl/hops 1)
 
 def test_figures_of_mcfirst_are_about_the_group_or_the_source():
     effects = told(PlanMcfirst, MCFIRST)
-    assert [(one.peer, one.sequence, one.size) for one in of(Answered, effects)] == [
+    assert [(one.peer, one.sequence, one.size) for one in of(AnswerReceived, effects)] == [
         (N1, 1, 100),
         (N2, 2, 100),
         (N1, 3, 100),
     ]
     group = IPv4Address("239.192.1.1")
-    assert of(Figures, effects) == [Figures(peer=group, cast=Cast.MULTICAST, sent=0, received=3, first=1)]
+    assert of(PeerStatistics, effects) == [
+        PeerStatistics(peer=group, cast=Cast.MULTICAST, sent=0, received=3, first=1)
+    ]
     of_a_source = MCFIRST.replace("(*,G) = (*,", "(S,G) = (10.77.0.1,")
-    assert [one.peer for one in of(Figures, told(PlanMcfirst, of_a_source))] == [N1]
+    assert [one.peer for one in of(PeerStatistics, told(PlanMcfirst, of_a_source))] == [N1]
 
 
 def test_an_mcfirst_that_heard_nothing():
     text = "mcfirst joined (*,G) = (*,239.192.1.1)\n0 bytes (payload) and 0 packets received in 0.000 seconds"
-    (figures,) = of(Figures, told(PlanMcfirst, text))
+    (figures,) = of(PeerStatistics, told(PlanMcfirst, text))
     assert (figures.received, figures.first) == (0, None)
 
 
@@ -144,4 +152,4 @@ def test_an_mcfirst_that_heard_nothing():
 def test_what_is_no_address_and_what_is_no_line_of_the_tool_is_only_said(kind):
     text = "somewhere :   unicast, seq=1, size=69 bytes, dist=0, time=0.056ms\n\x1b[2Jrubbish\n\n"
     effects = told(kind, text)
-    assert all(isinstance(effect, Say) for effect in effects)
+    assert all(isinstance(effect, OutputLine) for effect in effects)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.ingest.configs.base.ports import listed, span, written
+from multicast_harness.ingest.configs.base.ports import expand_port_range, format_port_list, parse_port_list
 
 
 @pytest.mark.parametrize(
@@ -18,18 +18,18 @@ from multicast_harness.ingest.configs.base.ports import listed, span, written
     ],
 )
 def test_lists(text: str, ports: list[str]) -> None:
-    assert listed(text) == ports
+    assert parse_port_list(text) == ports
 
 
 @pytest.mark.parametrize("text", ["", "a", "4-1", "1/1/48-1/2/4", "1-99999", "1,,2", "Trk"])
 def test_no_list_of_ports(text: str) -> None:
-    assert listed(text) is None
+    assert parse_port_list(text) is None
 
 
 def test_a_range_over_two_slots_is_none() -> None:
-    assert span("1/1/1", "1/2/4") is None
+    assert expand_port_range("1/1/1", "1/2/4") is None
 
 
 def test_ports_are_written_as_people_do() -> None:
-    assert written(["1/1/1", "1/1/2", "1/1/3", "lag 3", "1/2/1"]) == "1/1/1-3, lag 3, 1/2/1"
-    assert written([]) == ""
+    assert format_port_list(["1/1/1", "1/1/2", "1/1/3", "lag 3", "1/2/1"]) == "1/1/1-3, lag 3, 1/2/1"
+    assert format_port_list([]) == ""

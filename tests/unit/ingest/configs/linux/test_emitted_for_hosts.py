@@ -1,7 +1,7 @@
 """The lines that ``mcast emit`` has for bridges of hosts are understood where they are kept."""
 
 import pytest
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.read import read
 from multicast_harness.workflows.emit import data
 
@@ -32,4 +32,4 @@ def test_an_emitted_line(line):
     for name, value in VALUES.items():
         line = line.replace(f"{{{name}}}", value)
     found = read(f"iface vmbr0 inet manual\n bridge-ports eno1\n {line}\n", platform="linux-ifupdown2")
-    assert [fate for _, fate, _ in found.ledger] == [Fate.USED] * 3, line
+    assert [fate for _, fate, _ in found.ledger] == [LineStatus.USED] * 3, line

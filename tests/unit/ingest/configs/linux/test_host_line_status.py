@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.data import device_data
 from multicast_harness.ingest.configs.read import read
 
@@ -102,7 +102,7 @@ def parse(kind, setting):
 def test_harmful_line_is_not_understood_and_has_a_reason(kind, setting):
     ledger, line = parse(kind, setting)
     assert [(fate, bool(note)) for other, fate, note in ledger if other is line] == [
-        (Fate.NOT_UNDERSTOOD, True)
+        (LineStatus.NOT_UNDERSTOOD, True)
     ]
 
 
@@ -143,8 +143,8 @@ def test_harmful_line_is_not_understood_and_has_a_reason(kind, setting):
 )
 def test_harmless_line_has_no_influence(kind, setting, impact):
     ledger, line = parse(kind, setting)
-    assert (ledger.fate(line), ledger.impact(line)) == (Fate.WITHOUT_INFLUENCE, impact)
-    assert ledger.counts()[Fate.NOT_UNDERSTOOD] == 0
+    assert (ledger.fate(line), ledger.impact(line)) == (LineStatus.WITHOUT_INFLUENCE, impact)
+    assert ledger.counts()[LineStatus.NOT_UNDERSTOOD] == 0
 
 
 @pytest.mark.parametrize("path", GOLDEN, ids=lambda path: path.parent.name)

@@ -1,7 +1,7 @@
 """Files of hosts and clusters as people have and paste them: what is read, and what is said to be unknown."""
 
 import pytest
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.data import device_data
 from multicast_harness.ingest.configs.read import read
 
@@ -19,7 +19,9 @@ def bridge(text):
 
 
 def unknown(text):
-    return [(line.text.strip(), note) for line, fate, note in of(text).ledger if fate is Fate.NOT_UNDERSTOOD]
+    return [
+        (line.text.strip(), note) for line, fate, note in of(text).ledger if fate is LineStatus.NOT_UNDERSTOOD
+    ]
 
 
 # --- commands -----------------------------------------------------------------------------------------------
@@ -171,7 +173,7 @@ def test_settings_of_a_bridge_without_its_name_are_not_understood():
 def test_yaml_that_cannot_be_read_says_nothing(wrong):
     found = of(wrong, "netplan")
     assert found.device.bridges == {}
-    assert found.ledger.counts()[Fate.USED] == 0
+    assert found.ledger.counts()[LineStatus.USED] == 0
 
 
 def test_corosync_3_has_no_group():
@@ -191,7 +193,7 @@ def test_each_ring_has_a_group_of_its_own():
 def test_xml_that_cannot_be_read_says_nothing():
     found = of('<cluster name="a">\n<cman transport="udpu">\n</cluster>\n')
     assert found.device.cluster is None
-    assert found.ledger.counts()[Fate.NOT_UNDERSTOOD] == 3
+    assert found.ledger.counts()[LineStatus.NOT_UNDERSTOOD] == 3
 
 
 def test_a_port_keeps_its_settings_without_its_bridge():

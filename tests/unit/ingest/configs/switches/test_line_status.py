@@ -2,7 +2,7 @@
 
 import pytest
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.line_coverage import Fate
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.read import read, read_all
 
 PORT = "hostname sw1\nvlan 40\ninterface GigabitEthernet1/0/1\n switchport access vlan 40\n"
@@ -38,7 +38,7 @@ def status(text, line, platform="cisco-ios"):
     ],
 )
 def test_lines_that_can_drop_traffic_are_not_understood(line):
-    assert status(PORT + line, line) == (Fate.NOT_UNDERSTOOD, Impact.UNMODELLED)
+    assert status(PORT + line, line) == (LineStatus.NOT_UNDERSTOOD, Impact.UNMODELLED)
 
 
 @pytest.mark.parametrize(
@@ -55,23 +55,23 @@ def test_lines_that_can_drop_traffic_are_not_understood(line):
 )
 def test_management_lines_are_irrelevant(line):
     for part in line.splitlines():
-        assert status(PORT + line, part) == (Fate.WITHOUT_INFLUENCE, Impact.NONE)
+        assert status(PORT + line, part) == (LineStatus.WITHOUT_INFLUENCE, Impact.NONE)
 
 
 @pytest.mark.parametrize("line", [" speed 10", " spanning-tree bpduguard enable", "vtp mode client"])
 def test_link_settings_matter_only_when_they_change(line):
-    assert status(PORT + line, line) == (Fate.WITHOUT_INFLUENCE, Impact.ON_CHANGE)
+    assert status(PORT + line, line) == (LineStatus.WITHOUT_INFLUENCE, Impact.ON_CHANGE)
 
 
 def test_a_global_command_does_not_inherit_the_rule_of_a_block():
     line = " ip igmp snooping vlan 40 frobnicate"
-    assert status(f"{PORT}line vty 0 4\n{line}", line)[0] is Fate.NOT_UNDERSTOOD
+    assert status(f"{PORT}line vty 0 4\n{line}", line)[0] is LineStatus.NOT_UNDERSTOOD
 
 
 def test_an_arista_banner_ends_at_eof():
     text = f"banner login\nno vlan 40\nEOF\n{PORT}"
-    assert status(text, "no vlan 40", "arista-eos") == (Fate.WITHOUT_INFLUENCE, Impact.NONE)
-    assert status(text, "vlan 40", "arista-eos")[0] is Fate.USED
+    assert status(text, "no vlan 40", "arista-eos") == (LineStatus.WITHOUT_INFLUENCE, Impact.NONE)
+    assert status(text, "vlan 40", "arista-eos")[0] is LineStatus.USED
 
 
 @pytest.mark.parametrize(
@@ -113,12 +113,12 @@ def test_radius_servers_matter_on_a_switch_with_port_authentication():
     ],
 )
 def test_other_platforms_report_unknown_settings(platform, line):
-    assert status(line, line, platform)[0] is Fate.NOT_UNDERSTOOD
+    assert status(line, line, platform)[0] is LineStatus.NOT_UNDERSTOOD
 
 
 def test_a_description_that_mentions_a_feature_is_still_used():
     line = " description storm-control multicast test"
-    assert status(f"{PORT}{line}\n storm-control multicast level 1\n", line)[0] is Fate.USED
+    assert status(f"{PORT}{line}\n storm-control multicast level 1\n", line)[0] is LineStatus.USED
 
 
 def switch(name):

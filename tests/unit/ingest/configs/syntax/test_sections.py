@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness.ingest.configs.base.line_coverage import Ledger
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.syntax.blocks import Statement
 from multicast_harness.ingest.configs.syntax.sections import Grammar, sections
-from multicast_harness.ingest.outputs.base.text import lines_of
+from multicast_harness.ingest.outputs.base.text import numbered_lines
 
 _HEADS = re.compile(r"(?:vlan \d|interface \S|hostname )")
 
@@ -19,7 +19,7 @@ def _tree(text: str, grammar: Grammar | None = None) -> list[str]:
         below = ", ".join(written(child) for child in one.children)
         return " ".join(one.words) + (f" [{below}]" if below else "")
 
-    ledger = Ledger(source="", lines=lines_of(text))
+    ledger = LineCoverage(source="", lines=numbered_lines(text))
     return [written(one) for one in sections(ledger, grammar or Grammar(heads=_HEADS))]
 
 

@@ -3,7 +3,7 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.ingest.outputs.base.terminal_cleanup import rows
+from multicast_harness.ingest.outputs.base.terminal_cleanup import displayed_lines
 
 
 @pytest.mark.parametrize(
@@ -27,15 +27,15 @@ from multicast_harness.ingest.outputs.base.terminal_cleanup import rows
     ],
 )
 def test_rows(text, shown):
-    assert rows(text) == (shown or ['-A INPUT -m comment --comment "x" --dport 5404-5405'])
+    assert displayed_lines(text) == (shown or ['-A INPUT -m comment --comment "x" --dport 5404-5405'])
 
 
 @given(st.text(st.sampled_from("ab >-\b\r\n\x1b\x9b[;19999DCGKPm^`~\x00\x07\ufeff\xa0é")))
 def test_no_control_character_is_left(text):
-    for row in rows(text):
+    for row in displayed_lines(text):
         assert row.isprintable() or "\t" in row or "\xad" in row
         assert len(row) <= max(len(text), 4000) + 1
 
 
 def test_a_cursor_far_away_takes_no_memory():
-    assert max(map(len, rows("\x1b[9999C\x1b[9999Cx" * 100))) <= 4001
+    assert max(map(len, displayed_lines("\x1b[9999C\x1b[9999Cx" * 100))) <= 4001

@@ -3,7 +3,7 @@
 import pytest
 from multicast_harness.diagnostics.diagnosis import diagnose, verdict
 from multicast_harness.diagnostics.diagnosis.facts import Family, Filtered, HostFilter
-from multicast_harness.diagnostics.diagnosis.formatting import in_words
+from multicast_harness.diagnostics.diagnosis.formatting import describe_fact
 from multicast_harness.ingest.outputs.read import read
 
 OMPING = """root@{host}:~# omping -c 600 -i 1 -q 10.4.0.1 10.4.0.2
@@ -203,7 +203,7 @@ def test_listings_are_read_as_rules(how):
 def test_without_interfaces_a_rule_for_everything_may_be_one_for_lo():
     (fact, *_) = read(listed("-L", rule=False)).facts
     assert (
-        in_words(fact)
+        describe_fact(fact)
         == "may drop IGMP: -P INPUT DROP (iptables -L does not show interface matches without -v)"
     )
     assert diagnose((fact,)) == ()
@@ -321,7 +321,7 @@ def test_many_logged_packets_are_one_fact():
         f"Mar 11 08:12:{at:02} hv2 kernel: x " + LOGGED.format("eno2", "224.0.0.1", 2) for at in range(60)
     ]
     (fact,) = read("\n".join(lines)).facts
-    assert in_words(fact).endswith("PROTO=2 on eno2, 60 times")
+    assert describe_fact(fact).endswith("PROTO=2 on eno2, 60 times")
 
 
 CLOSED = "-P INPUT ACCEPT\n-P OUTPUT DROP\n-A OUTPUT -o lo -j ACCEPT\n-A OUTPUT -p tcp -j ACCEPT\n"

@@ -74,19 +74,19 @@ def of_today(capsys):
     """What the command prints of the frames that ``OF_0_1_0`` is of."""
     router = b"\2\0\0\0\0\xfe"
     machine = Listener(own=[GROUP, SILENT])
-    machine.hear(message(Query(), "10.0.0.254", router), 1)
-    machine.hear(message(Report(version=2, group=GROUP), "10.0.0.1"), 2, here=True)
-    machine.hear(message(Report(version=2, group=GROUP), "10.0.0.2"), 3)
+    machine.receive(message(Query(), "10.0.0.254", router), 1)
+    machine.receive(message(Report(version=2, group=GROUP), "10.0.0.1"), 2, here=True)
+    machine.receive(message(Report(version=2, group=GROUP), "10.0.0.2"), 3)
     for at_s, group, port in (
         (4, str(GROUP), 5405),
         (5, "239.192.9.9", 5405),
         (6, "239.192.9.9", 5405),
         (7, "224.0.0.251", 5353),
     ):
-        machine.hear(data(group, port), at_s)
-    machine.hear(pim.hello_frame(pim.Hello(source=ip_address("10.0.0.254")), source_mac=router), 8)
-    machine.hear(message(Query(), "10.0.0.254", router), 126)
-    listen.Printer(listen.Output(wants_json=False, verbose=False)).finish(machine.summary(130), "eth0")
+        machine.receive(data(group, port), at_s)
+    machine.receive(pim.hello_frame(pim.Hello(source=ip_address("10.0.0.254")), source_mac=router), 8)
+    machine.receive(message(Query(), "10.0.0.254", router), 126)
+    listen.Printer(listen.OutputOptions(wants_json=False, verbose=False)).finish(machine.summary(130), "eth0")
     return capsys.readouterr().out
 
 

@@ -6,18 +6,18 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness.ingest.outputs.probes.probe_lines import (
-    AnswerRead,
-    FiguresRead,
-    Joined,
-    McFirstLines,
-    NeverAnswered,
-    OmpingLines,
-    Pinging,
+    JoinEvent,
+    McFirstParser,
+    McFirstStatistics,
+    NoResponse,
+    OmpingParser,
+    ParsedReply,
+    ParsedStatistics,
+    PeerStopped,
+    PingStarted,
     ProbeEvent,
-    Received,
-    SsmpingLines,
-    StoppedWith,
-    Waiting,
+    SsmpingParser,
+    WaitingForPeer,
 )
 from multicast_harness.net.protocols.probes.program import Cast
 
@@ -34,24 +34,24 @@ def sample(name):
 
 
 def test_omping_of_three_nodes():
-    seen = events(OmpingLines(), sample("omping-three-nodes.txt"))
+    seen = events(OmpingParser(), sample("omping-three-nodes.txt"))
     assert seen[:3] == [
-        Waiting(peer="10.77.0.2"),
-        Waiting(peer="10.77.0.3"),
-        Joined(peer="10.77.0.2", group="232.43.211.234"),
+        WaitingForPeer(peer="10.77.0.2"),
+        WaitingForPeer(peer="10.77.0.3"),
+        JoinEvent(peer="10.77.0.2", group="232.43.211.234"),
     ]
-    answers = [event for event in seen if isinstance(event, AnswerRead)]
+    answers = [event for event in seen if isinstance(event, ParsedReply)]
     assert [(one.cast, one.sequence, one.duplicate) for one in answers if one.sequence == 2] == [
         (Cast.UNICAST, 2, False),
         (Cast.MULTICAST, 2, False),
         (Cast.MULTICAST, 2, True),
     ]
-    assert answers[0] == AnswerRead(
+    assert answers[0] == ParsedReply(
         peer="10.77.0.2", cast=Cast.UNICAST, sequence=1, size=69, distance=0, time_s=pytest.approx(0.000056)
     )
-    assert StoppedWith(peer="10.77.0.2", reason="given amount of query messages was sent") in seen
+    assert PeerStopped(peer="10.77.0.2", reason="given amount of query messages was sent") in seen
     *_, multicast, absent = seen
-    assert multicast == FiguresRead(
+    assert multicast == ParsedStatistics(
         peer="10.77.0.2",
         cast=Cast.MULTICAST,
         sent=3,
@@ -62,7 +62,7 @@ def test_omping_of_three_nodes():
         most_s=pytest.approx(0.000105),
         deviation_s=pytest.approx(0.000029),
     )
-    assert absent == NeverAnswered(peer="10.77.0.3")
+    assert absent == NoResponse(peer="10.77.0.3")
 
 
 @pytest.mark.parametrize(
@@ -70,7 +70,7 @@ def test_omping_of_three_nodes():
     [
         (
             "n1  : multicast, xmt/rcv/%loss = 8/4/50% (seq>=5 0%), min/avg/max/std-dev = 0.1/0.2/0.3/0.4",
-            FiguresRead(
+            ParsedStatistics(
                 peer="n1",
                 cast=Cast.MULTICAST,
                 sent=8,
@@ -84,15 +84,15 @@ def test_omping_of_three_nodes():
         ),
         (
             "n1 : multicast, xmt/rcv/%loss = 4/0/100%, min/avg/max/std-dev = 0.000/0.000/0.000/0.000",
-            FiguresRead(peer="n1", cast=Cast.MULTICAST, sent=4, received=0),
+            ParsedStatistics(peer="n1", cast=Cast.MULTICAST, sent=4, received=0),
         ),
         (
             "n1 :   unicast, xmt/rcv/%loss = 49/50/-2%, min/avg/max/std-dev =",
-            FiguresRead(peer="n1", cast=Cast.UNICAST, sent=49, received=50),
+            ParsedStatistics(peer="n1", cast=Cast.UNICAST, sent=49, received=50),
         ),
         (
             "fd00::2 : broadcast, seq=7, size=81 bytes, dist=3, time=0.078ms (0.050 avg, 0% loss)",
-            AnswerRead(
+            ParsedReply(
                 peer="fd00::2",
                 cast=Cast.BROADCAST,
                 sequence=7,
@@ -103,30 +103,30 @@ def test_omping_of_three_nodes():
         ),
         (
             "n1 : multicast, seq=7, size=81 bytes",
-            AnswerRead(peer="n1", cast=Cast.MULTICAST, sequence=7, size=81),
+            ParsedReply(peer="n1", cast=Cast.MULTICAST, sequence=7, size=81),
         ),
         (
             "n2 : joined (S,G) = (10.77.0.2, 232.43.211.234), pinging",
-            Joined(peer="n2", group="232.43.211.234", source="10.77.0.2"),
+            JoinEvent(peer="n2", group="232.43.211.234", source="10.77.0.2"),
         ),
-        ("n2 : server told us to stop", StoppedWith(peer="n2", reason="server told us to stop")),
+        ("n2 : server told us to stop", PeerStopped(peer="n2", reason="server told us to stop")),
     ],
 )
 def test_odd_lines_of_omping(line, event):
-    assert OmpingLines().feed(line) == (event,)
+    assert OmpingParser().feed(line) == (event,)
 
 
 @pytest.mark.parametrize(
     "line", ["", "n1", "n1 : hello", "n1 : unicast, seq=, size=69 bytes", "$ omping n1 n2"]
 )
 def test_other_lines_say_nothing(line):
-    assert OmpingLines().feed(line) == ()
+    assert OmpingParser().feed(line) == ()
 
 
 def test_asmping_that_dies():
-    seen = events(SsmpingLines(), sample("asmping-dies.txt"))
-    assert seen[:2] == [Joined(group="239.192.3.234"), Pinging(peer="10.77.0.1", own="10.77.0.2")]
-    multicast = [one.sequence for one in seen if isinstance(one, AnswerRead) and one.cast is Cast.MULTICAST]
+    seen = events(SsmpingParser(), sample("asmping-dies.txt"))
+    assert seen[:2] == [JoinEvent(group="239.192.3.234"), PingStarted(peer="10.77.0.1", own="10.77.0.2")]
+    multicast = [one.sequence for one in seen if isinstance(one, ParsedReply) and one.cast is Cast.MULTICAST]
     assert multicast == [1, 2, 3, 4, 5]
     unicast_figures, multicast_figures = seen[-2:]
     assert (unicast_figures.sent, unicast_figures.received, unicast_figures.first) == (9, 9, None)
@@ -136,37 +136,37 @@ def test_asmping_that_dies():
 
 
 def test_asmping_of_which_no_multicast_came():
-    *_, figures = events(SsmpingLines(), sample("asmping-blocked.txt"))
-    assert figures == FiguresRead(
+    *_, figures = events(SsmpingParser(), sample("asmping-blocked.txt"))
+    assert figures == ParsedStatistics(
         peer="10.77.0.1", cast=Cast.MULTICAST, sent=4, received=0, lasted_s=pytest.approx(4.001)
     )
 
 
 def test_ssmping_calls_its_peer_s_and_means_the_source():
-    seen = events(SsmpingLines(), sample("ssmping-good.txt"))
-    assert seen[0] == Joined(group="232.43.211.234", source="10.77.0.1")
-    assert seen[1] == Pinging(peer="10.77.0.1", own="10.77.0.2")
+    seen = events(SsmpingParser(), sample("ssmping-good.txt"))
+    assert seen[0] == JoinEvent(group="232.43.211.234", source="10.77.0.1")
+    assert seen[1] == PingStarted(peer="10.77.0.1", own="10.77.0.2")
     assert {one.peer for one in seen[2:]} == {"10.77.0.1"}
 
 
 def test_figures_whose_round_trips_were_cut_off_come_at_the_end():
     text = sample("asmping-dies.txt")
-    seen = events(SsmpingLines(), text[: text.rindex("   rtt")])
+    seen = events(SsmpingParser(), text[: text.rindex("   rtt")])
     assert (seen[-1].cast, seen[-1].received, seen[-1].mean_s) == (Cast.MULTICAST, 5, None)
 
 
 def test_mcfirst():
-    *answers, end = events(McFirstLines(), sample("mcfirst-three.txt"))[1:]
+    *answers, end = events(McFirstParser(), sample("mcfirst-three.txt"))[1:]
     assert [(one.sequence, one.size) for one in answers] == [(1, 100), (2, 100), (3, 100)]
-    assert end == Received(size=300, datagrams=3, lasted_s=pytest.approx(1.224))
-    assert events(McFirstLines(), sample("mcfirst-nothing.txt"))[-1] == Received(
+    assert end == McFirstStatistics(size=300, datagrams=3, lasted_s=pytest.approx(1.224))
+    assert events(McFirstParser(), sample("mcfirst-nothing.txt"))[-1] == McFirstStatistics(
         size=0, datagrams=0, lasted_s=0.0
     )
 
 
 @given(st.lists(st.text()))
 def test_no_line_is_too_much(lines):
-    for reader in (OmpingLines(), SsmpingLines(), McFirstLines()):
+    for reader in (OmpingParser(), SsmpingParser(), McFirstParser()):
         told = [*(event for line in lines for event in reader.feed(line)), *reader.close()]
         assert all(isinstance(event, ProbeEvent) for event in told)
 
@@ -180,6 +180,6 @@ PIECES = st.sampled_from([*WORDS.split(), "9" * 5000])
 
 @given(st.lists(st.lists(PIECES).map(" ".join)))
 def test_no_mixture_of_their_words_is_too_much(lines):
-    for reader in (OmpingLines(), SsmpingLines(), McFirstLines()):
+    for reader in (OmpingParser(), SsmpingParser(), McFirstParser()):
         told = [*(event for line in lines for event in reader.feed(line)), *reader.close()]
         assert all(isinstance(event, ProbeEvent) for event in told)

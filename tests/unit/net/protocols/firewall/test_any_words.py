@@ -60,7 +60,7 @@ def check(calls):
         made = HostFirewall.of(calls, OWN)
         for packet in PACKETS:
             for direction in Direction:
-                assert made.rule(direction, packet).passes in (True, False)
+                assert made.evaluate(direction, packet).passes in (True, False)
 
 
 @given(st.lists(st.tuples(st.sampled_from(("iptables", "ip6tables")), st.lists(st.sampled_from(OPTIONS)))))

@@ -3,7 +3,7 @@
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
 import pytest
-from multicast_harness.net.protocols.firewall.frames import datagram_of, packet_in
+from multicast_harness.net.protocols.firewall.frames import packet_from_frame, udp_packet
 from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP
 from multicast_harness.net.wire import igmp, mld
 from multicast_harness.net.wire.membership import Query, Report
@@ -16,7 +16,7 @@ def test_a_frame_of_igmp():
     frame = igmp.igmp_frame(
         Report(version=2, group=IPv4Address("239.192.0.1")), source=source, source_mac=MAC
     )
-    packet = packet_in(frame)
+    packet = packet_from_frame(frame)
     assert (packet.protocol, packet.message_type, packet.hops) == (IGMP, 0x16, 1)
     assert (packet.source, packet.destination) == (source, IPv4Address("239.192.0.1"))
     assert packet.size == len(frame) - 14
@@ -25,7 +25,7 @@ def test_a_frame_of_igmp():
 def test_a_frame_of_mld():
     source = IPv6Address("fe80::1")
     frame = mld.mld_frame(Query(version=1), source=source, source_mac=MAC)
-    packet = packet_in(frame)
+    packet = packet_from_frame(frame)
     assert (packet.protocol, packet.message_type, packet.hops) == (ICMPV6, 130, 1)
     assert (packet.source, packet.destination) == (source, IPv6Address("ff02::1"))
     assert packet.hop_by_hop
@@ -43,6 +43,6 @@ def test_a_frame_of_mld():
 def test_a_datagram_has_its_whole_size(group, sizes, whole):
     to = ip_address(group)
     source = ip_address("10.0.0.1" if to.version == 4 else "fd00::1")
-    packet = datagram_of(source, to, 5405, 1, sizes)
+    packet = udp_packet(source, to, 5405, 1, sizes)
     assert (packet.size, packet.fragments) == (whole, sizes if len(sizes) > 1 else ())
     assert (packet.destination_port, packet.hops) == (5405, 1)

@@ -42,7 +42,7 @@ def igmp(**changes):
 
 
 def passes(made, packet, direction=Direction.IN):
-    return made.rule(direction, packet).passes
+    return made.evaluate(direction, packet).passes
 
 
 def test_without_rules_there_is_no_firewall():
@@ -51,7 +51,7 @@ def test_without_rules_there_is_no_firewall():
 
 def test_a_drop_is_told_by_its_own_words():
     made = firewall("-A INPUT -p udp -j ACCEPT", "-A INPUT -p igmp -j DROP")
-    assert made.rule(Direction.IN, igmp()).by == "iptables -A INPUT -p igmp -j DROP"
+    assert made.evaluate(Direction.IN, igmp()).by == "iptables -A INPUT -p igmp -j DROP"
     assert not passes(made, igmp())
     assert passes(made, datagram())
     assert passes(made, igmp(), Direction.OUT)
@@ -63,7 +63,7 @@ def test_the_wikis_rules_let_multicast_in():
     assert passes(made, igmp())
     unicast = datagram(destination=ip_address("10.0.0.2"))
     assert passes(made, unicast)
-    other = made.rule(Direction.IN, datagram(destination=ip_address("10.0.0.2"), destination_port=53))
+    other = made.evaluate(Direction.IN, datagram(destination=ip_address("10.0.0.2"), destination_port=53))
     assert (other.passes, other.by) == (False, "iptables -P INPUT DROP")
     answered = datagram(destination=ip_address("10.0.0.2"), state=State.ESTABLISHED)
     assert not passes(made, answered)
@@ -123,7 +123,7 @@ def test_what_iptables_save_wrote_replaces_its_table():
     saved = "*filter\n:INPUT DROP [0:0]\n:C - [0:0]\n[3:99] -A INPUT -p igmp -j C\n-A C -j ACCEPT\nCOMMIT\n"
     made = firewall("-A INPUT -j ACCEPT", saved)
     assert passes(made, igmp())
-    assert made.rule(Direction.IN, datagram()).by == ":INPUT DROP [0:0]"
+    assert made.evaluate(Direction.IN, datagram()).by == ":INPUT DROP [0:0]"
 
 
 def test_untracked_is_what_raw_says():

@@ -49,7 +49,7 @@ table inet filter {
 
 
 def ruling(text, packet, direction=Direction.IN):
-    return HostFirewall.of(read_rules("nft", text), OWN).rule(direction, packet)
+    return HostFirewall.of(read_rules("nft", text), OWN).evaluate(direction, packet)
 
 
 def base(rule):

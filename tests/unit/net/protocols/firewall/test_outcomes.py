@@ -84,7 +84,7 @@ def test_known_rules_have_one_outcome_and_it_is_the_kernels(rules, policy):
     made = HostFirewall.of((command,))
     pasted = iptables_ruleset("iptables", lines)
     for packet in (QUERY, DATAGRAM):
-        assert outcome(pasted, packet).passes is made.rule(Direction.IN, packet).passes
+        assert outcome(pasted, packet).passes is made.evaluate(Direction.IN, packet).passes
 
 
 @pytest.mark.parametrize(

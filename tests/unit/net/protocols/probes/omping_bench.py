@@ -4,7 +4,7 @@ import random
 from ipaddress import ip_address
 
 from multicast_harness.net.protocols.probes.omping import Omping, OmpingConfig, Peer
-from multicast_harness.net.protocols.probes.program import Figures, Say
+from multicast_harness.net.protocols.probes.program import OutputLine, PeerStatistics
 from multicast_harness.net.wire.membership import Address
 
 from tests import program_network
@@ -23,11 +23,11 @@ class Node(program_network.Node):
 
     @property
     def lines(self):
-        return [effect.text for effect in self.of(Say) if not effect.error]
+        return [effect.text for effect in self.of(OutputLine) if not effect.error]
 
     def figures(self):
         """By peer and cast, the last that were said."""
-        return {(str(figures.peer), figures.cast): figures for figures in self.of(Figures)}
+        return {(str(figures.peer), figures.cast): figures for figures in self.of(PeerStatistics)}
 
 
 def mesh(number, network="10.77.0.", **settings):

@@ -8,7 +8,14 @@ from dataclasses import dataclass
 from ipaddress import ip_address
 from itertools import count
 
-from multicast_harness.net.protocols.probes.program import Effect, Ended, Endpoint, Incoming, Say, Transmit
+from multicast_harness.net.protocols.probes.program import (
+    Effect,
+    Endpoint,
+    IncomingDatagram,
+    OutputLine,
+    ProgramExited,
+    Transmit,
+)
 from multicast_harness.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
 from multicast_harness.net.wire import ssmping
 
@@ -26,7 +33,7 @@ class Loss:
 
 
 def lines(effects: Iterable[Effect]) -> list[str]:
-    return [effect.text for effect in effects if isinstance(effect, Say)]
+    return [effect.text for effect in effects if isinstance(effect, OutputLine)]
 
 
 def answer_lines(said: list[str]) -> list[str]:
@@ -61,7 +68,7 @@ class Bench:
         self._delay_s = {False: unicast_s, True: multicast_s}
         self._copies = copies
         self._hops = hops
-        self._under_way: list[tuple[float, int, Incoming]] = []
+        self._under_way: list[tuple[float, int, IncomingDatagram]] = []
         self._order = count()
         self._said: list[Effect] = []
 
@@ -82,15 +89,15 @@ class Bench:
     def _carry_out(self, effects: Iterable[Effect], now: float) -> None:
         for effect in effects:
             self._said.append(effect)
-            if isinstance(effect, Ended):
+            if isinstance(effect, ProgramExited):
                 self.status = effect.status
             elif isinstance(effect, Transmit):
                 self._serve(effect, now)
 
     def _serve(self, request: Transmit, now: float) -> None:
         sender = Endpoint(address=ASKER, port=PORT)
-        arrived = Incoming(payload=request.payload, sender=sender, by_group=False, hops=64, to=SERVER)
-        number = ssmping.echo(request.payload).sequence
+        arrived = IncomingDatagram(payload=request.payload, sender=sender, by_group=False, hops=64, to=SERVER)
+        number = ssmping.parse_reply(request.payload).sequence
         for effect in self._server.receive(arrived, now):
             if not isinstance(effect, Transmit):
                 continue
@@ -98,7 +105,7 @@ class Bench:
             by_group = effect.to.address.is_multicast
             if self._loss[by_group].of(number):
                 continue
-            answer = Incoming(
+            answer = IncomingDatagram(
                 payload=effect.payload,
                 sender=Endpoint(address=SERVER, port=4321),
                 by_group=by_group,

@@ -8,17 +8,17 @@ from ipaddress import ip_address
 import pytest
 from multicast_harness.net.protocols.probes.discovery import Discovery, DiscoveryConfig
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
-    AskedAll,
+    AnswerReceived,
     Cast,
-    Ended,
     Endpoint,
-    Figures,
-    Incoming,
+    IncomingDatagram,
     Join,
+    PeerStatistics,
+    ProgramExited,
+    RequestSentToAll,
     Transmit,
 )
-from multicast_harness.net.wire.discovery import Finding, pack, parse
+from multicast_harness.net.wire.discovery import DiscoveryMessage, pack, parse
 
 OWN, PEER, STRANGER = (ip_address(f"10.0.0.{number}") for number in (1, 2, 9))
 GROUP = Endpoint(address=ip_address("224.2.2.3"), port=54327)
@@ -41,16 +41,16 @@ def node():
 
 
 def from_node(address, *, is_answer, number=1, by_group=True):
-    payload = pack(Finding(is_answer=is_answer, number=number), 100)
+    payload = pack(DiscoveryMessage(is_answer=is_answer, number=number), 100)
     sender = Endpoint(address=address, port=GROUP.port)
-    return Incoming(payload=payload, sender=sender, by_group=by_group, hops=32)
+    return IncomingDatagram(payload=payload, sender=sender, by_group=by_group, hops=32)
 
 
 def test_it_joins_and_asks_as_often_as_it_is_told(node):
     joined, question, asked = node.start(10.0, GROUP.port)
     assert joined == Join(group=GROUP.address)
-    assert (question.to, parse(question.payload)) == (GROUP, Finding(is_answer=False, number=1))
-    assert asked == AskedAll(peers=(PEER,), sequence=1)
+    assert (question.to, parse(question.payload)) == (GROUP, DiscoveryMessage(is_answer=False, number=1))
+    assert asked == RequestSentToAll(peers=(PEER,), sequence=1)
     assert node.next_deadline() == 10.5
     assert list(node.tick(10.4)) == []
     assert parse(next(iter(node.tick(10.5))).payload).number == 2
@@ -60,10 +60,10 @@ def test_it_joins_and_asks_as_often_as_it_is_told(node):
 def test_a_question_is_answered_to_who_asked(node):
     list(node.start(0.0, GROUP.port))
     heard, answer = node.receive(from_node(PEER, is_answer=False, number=7), 1.0)
-    assert heard == Answered(peer=PEER, cast=Cast.MULTICAST, sequence=7, size=100)
+    assert heard == AnswerReceived(peer=PEER, cast=Cast.MULTICAST, sequence=7, size=100)
     assert isinstance(answer, Transmit)
     assert answer.to == Endpoint(address=PEER, port=GROUP.port)
-    assert parse(answer.payload) == Finding(is_answer=True, number=7)
+    assert parse(answer.payload) == DiscoveryMessage(is_answer=True, number=7)
 
 
 def test_an_answer_is_counted_and_not_answered(node):
@@ -72,8 +72,8 @@ def test_an_answer_is_counted_and_not_answered(node):
     assert heard.cast is Cast.UNICAST
     assert list(node.refused(errno.ENETUNREACH, 0.2)) == []
     assert list(node.interrupt(1.0)) == [
-        Figures(peer=PEER, cast=Cast.UNICAST, sent=1, received=1),
-        Ended(status=0),
+        PeerStatistics(peer=PEER, cast=Cast.UNICAST, sent=1, received=1),
+        ProgramExited(status=0),
     ]
     assert list(node.interrupt(1.0)) == list(node.tick(9.0)) == []
 
@@ -81,5 +81,5 @@ def test_an_answer_is_counted_and_not_answered(node):
 def test_strangers_and_other_datagrams_are_passed_over(node):
     list(node.start(0.0, GROUP.port))
     assert list(node.receive(from_node(STRANGER, is_answer=False), 0.1)) == []
-    other = Incoming(payload=b"hello", sender=Endpoint(address=PEER, port=1), by_group=True, hops=1)
+    other = IncomingDatagram(payload=b"hello", sender=Endpoint(address=PEER, port=1), by_group=True, hops=1)
     assert list(node.receive(other, 0.1)) == []

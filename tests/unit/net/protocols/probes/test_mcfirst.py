@@ -8,14 +8,14 @@ from ipaddress import ip_address
 import pytest
 from multicast_harness.net.protocols.probes.mcfirst import McFirst, McFirstConfig
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
+    AnswerReceived,
     Cast,
-    Ended,
     Endpoint,
-    Figures,
-    Incoming,
+    IncomingDatagram,
     Join,
-    Say,
+    OutputLine,
+    PeerStatistics,
+    ProgramExited,
 )
 from ssmping_bench import lines
 
@@ -28,7 +28,7 @@ def mcfirst(**more):
 
 
 def heard(size=100, by_group=True, hops=1):
-    return Incoming(
+    return IncomingDatagram(
         payload=bytes(size), sender=Endpoint(address=SOURCE, port=5404), by_group=by_group, hops=hops
     )
 
@@ -37,7 +37,7 @@ def test_the_first_datagram_ends_it():
     program = mcfirst()
     assert list(program.start(5.0, 1)) == [
         Join(group=GROUP),
-        Say(text="mcfirst joined (*,G) = (*,239.192.1.1)"),
+        OutputLine(text="mcfirst joined (*,G) = (*,239.192.1.1)"),
     ]
     assert program.next_deadline() is None
     effects = list(program.receive(heard(), 5.792753))
@@ -46,8 +46,8 @@ def test_the_first_datagram_ends_it():
         "100 bytes (payload) and 1 packets received in 0.793 seconds",
     ]
     assert effects[-2:] == [
-        Figures(peer=GROUP, cast=Cast.MULTICAST, sent=0, received=1, first=1),
-        Ended(status=0),
+        PeerStatistics(peer=GROUP, cast=Cast.MULTICAST, sent=0, received=1, first=1),
+        ProgramExited(status=0),
     ]
     assert list(program.receive(heard(), 6.0)) == []
 
@@ -65,7 +65,7 @@ def test_nothing_came():
     assert list(program.tick(3.999)) == []
     effects = list(program.tick(4.0))
     assert lines(effects) == ["0 bytes (payload) and 0 packets received in 0.000 seconds"]
-    assert effects[-1] == Ended(status=1)
+    assert effects[-1] == ProgramExited(status=1)
     assert program.next_deadline() is None
 
 
@@ -93,7 +93,7 @@ def test_rates_only_says_nothing_of_each():
     program = mcfirst(count=2, rates_only=True)
     program.start(0.0, 1)
     effects = list(program.receive(heard(), 0.5))
-    assert effects == [Answered(peer=SOURCE, cast=Cast.MULTICAST, sequence=1, size=100)]
+    assert effects == [AnswerReceived(peer=SOURCE, cast=Cast.MULTICAST, sequence=1, size=100)]
 
 
 def test_two_at_the_same_moment_have_no_rate():
@@ -128,7 +128,7 @@ def test_an_interrupt_says_what_came():
     program.start(0.0, 1)
     program.receive(heard(hops=None), 0.25)
     assert lines(program.report(0.3)) == ["100 bytes (payload) and 1 packets received in 0.250 seconds"]
-    assert list(program.interrupt(0.5))[-1] == Ended(status=0)
+    assert list(program.interrupt(0.5))[-1] == ProgramExited(status=0)
     assert list(program.interrupt(0.6)) == []
 
 

@@ -11,7 +11,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from multicast_harness.net.protocols.probes.omping import Omping, OmpingConfig, Peer
 from multicast_harness.net.protocols.probes.omping_remote import ALLOWANCE_BYTES
-from multicast_harness.net.protocols.probes.program import Answered, Cast, Ended, Endpoint, Incoming, Transmit
+from multicast_harness.net.protocols.probes.program import (
+    AnswerReceived,
+    Cast,
+    Endpoint,
+    IncomingDatagram,
+    ProgramExited,
+    Transmit,
+)
 from multicast_harness.net.wire import omping as wire
 from multicast_harness.net.wire import tlv
 from multicast_harness.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
@@ -42,7 +49,7 @@ class Attacked:
 
     def _note(self, effects):
         for effect in effects:
-            self.ended |= isinstance(effect, Ended)
+            self.ended |= isinstance(effect, ProgramExited)
             if isinstance(effect, Transmit):
                 message = wire.parse(effect.payload)
                 if effect.to.address == PEER and message.kind in (MessageType.INIT, MessageType.QUERY):
@@ -59,7 +66,7 @@ class Attacked:
 
     def get(self, payload, sender=PEER, port=4321, by_group=False):
         """Give it a datagram; return what it sent because of it."""
-        datagram = Incoming(
+        datagram = IncomingDatagram(
             payload=payload, sender=Endpoint(address=sender, port=port), by_group=by_group, hops=64
         )
         effects = list(self.omping.receive(datagram, self.now))
@@ -301,10 +308,10 @@ def test_answers_with_numbers_that_were_never_asked_are_no_answers():
     network.run(2.5)
     client_id = wire.parse(network.sent[0][2].payload).client_id
     sender = Endpoint(address=PEER, port=4321)
-    for sequence in (0, 4, 10**9, wire.MOST_SEQUENCE):
+    for sequence in (0, 4, 10**9, wire.MAX_SEQUENCE):
         data = wire.answer(wire.query(client_id, sequence, 0, GROUP, bytes(16)), 64)
         for by_group in (True, False):
-            datagram = Incoming(payload=data, sender=sender, by_group=by_group)
+            datagram = IncomingDatagram(payload=data, sender=sender, by_group=by_group)
             assert list(nodes[0].omping.receive(datagram, network.now)) == []
 
 
@@ -319,13 +326,15 @@ def test_a_time_stamp_of_any_value_is_taken_as_it_is():
             kind=MessageType.ANSWER,
             client_id=client_id,
             sequence=1,
-            client_time=Stamp(seconds=wire.MOST_SEQUENCE, microseconds=wire.MOST_SEQUENCE),
+            client_time=Stamp(seconds=wire.MAX_SEQUENCE, microseconds=wire.MAX_SEQUENCE),
             ttl=255,
         )
     )
-    datagram = Incoming(payload=data, sender=Endpoint(address=PEER, port=4321), by_group=True, hops=1)
+    datagram = IncomingDatagram(payload=data, sender=Endpoint(address=PEER, port=4321), by_group=True, hops=1)
     answered = [
-        effect for effect in nodes[0].omping.receive(datagram, network.now) if isinstance(effect, Answered)
+        effect
+        for effect in nodes[0].omping.receive(datagram, network.now)
+        if isinstance(effect, AnswerReceived)
     ]
     assert [(effect.cast, effect.distance, effect.duplicate) for effect in answered] == [
         (Cast.MULTICAST, 254, True)

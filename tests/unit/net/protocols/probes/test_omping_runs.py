@@ -5,15 +5,15 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from multicast_harness.net.protocols.probes.omping import OmpingConfig, OmpingRole, Peer, TransportMethod
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
-    Asked,
+    AnswerReceived,
     Cast,
-    Ended,
     Endpoint,
-    Figures,
     Join,
-    Say,
-    SocketsWanted,
+    OutputLine,
+    PeerStatistics,
+    ProgramExited,
+    RequestSent,
+    SocketSpec,
     Transmit,
 )
 from multicast_harness.net.wire import omping as wire
@@ -74,7 +74,7 @@ def test_quiet_says_no_answers_and_twice_quiet_only_the_summary():
         nodes = mesh(3, count=2, quiet=quiet)
         _ran(nodes, 30)
         assert nodes[0].lines == said
-        assert len(nodes[0].of(Answered)) == 8
+        assert len(nodes[0].of(AnswerReceived)) == 8
 
 
 def test_averages_stand_behind_the_times():
@@ -117,7 +117,7 @@ def test_duplicates_are_counted_apart():
     assert "multicast, xmt/rcv/%loss = 4/4+1/0%, " in nodes[0].lines[-1]
     figures = nodes[0].figures()["10.77.0.2", Cast.MULTICAST]
     assert (figures.received, figures.duplicates, figures.loss) == (4, 1, 0.0)
-    assert [answer.sequence for answer in nodes[0].of(Answered) if answer.duplicate] == [1]
+    assert [answer.sequence for answer in nodes[0].of(AnswerReceived) if answer.duplicate] == [1]
 
 
 def test_without_looking_for_duplicates_they_are_answers():
@@ -135,7 +135,7 @@ def test_an_absent_peer_never_answers_and_the_run_does_not_end():
     assert nodes[0].lines.count("10.77.0.3 : waiting for response msg") == 30
     network.do(nodes[0], nodes[0].omping.interrupt(network.now))
     assert _last(nodes[0], 1) == ["10.77.0.3 : response message never received"]
-    assert nodes[0].figures()["10.77.0.3", Cast.UNICAST] == Figures(
+    assert nodes[0].figures()["10.77.0.3", Cast.UNICAST] == PeerStatistics(
         peer=IPv4Address("10.77.0.3"), cast=Cast.UNICAST, sent=0, received=0
     )
 
@@ -154,7 +154,7 @@ def test_names_are_as_wide_as_the_longest():
 def test_hops_that_were_left_give_the_distance():
     nodes = mesh(2, count=1)
     _ran(nodes, 1, hops_lost=3)
-    assert {answer.distance for answer in nodes[0].of(Answered)} == {3}
+    assert {answer.distance for answer in nodes[0].of(AnswerReceived)} == {3}
 
 
 def test_a_report_says_the_summary_and_goes_on():
@@ -169,7 +169,7 @@ def test_a_report_says_the_summary_and_goes_on():
     ]
     network.run(4.5)
     assert nodes[0].status is None
-    assert len(nodes[0].of(Asked)) == 5
+    assert len(nodes[0].of(RequestSent)) == 5
 
 
 # --- modes and roles --------------------------------------------------------------------------------------
@@ -236,7 +236,7 @@ def test_a_test_of_oneself_hears_oneself():
     assert node.wanted.loop
     _ran([node], 30)
     assert node.figures()["10.77.0.1", Cast.MULTICAST].received == 3
-    assert node.of(Ended) == [Ended(status=0)]
+    assert node.of(ProgramExited) == [ProgramExited(status=0)]
 
 
 def test_ipv6_is_the_same():
@@ -250,7 +250,7 @@ def test_ipv6_is_the_same():
 
 def test_the_sockets_of_an_omping():
     node = mesh(2, port=5000, hops=10, buffer=4096, pid=0x01020304)[0]
-    assert node.wanted == SocketsWanted(
+    assert node.wanted == SocketSpec(
         version=4,
         local=IPv4Address("10.77.0.1"),
         port=5000,
@@ -282,15 +282,17 @@ def test_whoever_ends_tells_the_others_to_stop_for_three_periods():
     short, long = mesh(2)
     short = Node(OmpingConfig(local=short.config.local, peers=short.config.peers, timeout_s=2.5))
     network = _ran([short, long], 5.4)
-    assert [type(effect) for effect in short.effects if isinstance(effect, (Figures, Ended))] == [Figures] * 2
+    assert [
+        type(effect) for effect in short.effects if isinstance(effect, (PeerStatistics, ProgramExited))
+    ] == [PeerStatistics] * 2
     assert "10.77.0.1 : server told us to stop" in long.lines
     figures = short.figures()["10.77.0.2", Cast.UNICAST]
     assert (figures.sent, figures.received) == (3, 3)
     network.run(5.6)
-    assert short.of(Ended) == [Ended(status=0)]
-    assert long.of(Ended) == [], "it has its own three seconds"
+    assert short.of(ProgramExited) == [ProgramExited(status=0)]
+    assert long.of(ProgramExited) == [], "it has its own three seconds"
     network.run(9)
-    assert long.of(Ended) == [Ended(status=0)]
+    assert long.of(ProgramExited) == [ProgramExited(status=0)]
     figures = long.figures()["10.77.0.1", Cast.UNICAST]
     assert (figures.sent, figures.received) == (3, 3), "the query that was turned away is not lost"
 
@@ -299,7 +301,7 @@ def test_an_interrupt_says_the_summary_and_another_one_ends_the_wait():
     nodes = mesh(2)
     network = _ran(nodes, 1.5)
     network.do(nodes[0], nodes[0].omping.interrupt(network.now))
-    assert len(nodes[0].of(Figures)) == 2
+    assert len(nodes[0].of(PeerStatistics)) == 2
     assert nodes[0].status is None
     network.do(nodes[0], nodes[0].omping.interrupt(network.now))
     assert nodes[0].status == 0
@@ -335,7 +337,7 @@ def test_a_peer_that_was_restarted_is_asked_again():
     network.run(9.5)
     assert first.lines.count("10.77.0.2 : joined (S,G) = (*, 232.43.211.234), pinging") == 2
     assert first.lines.count("10.77.0.2 : waiting for response msg") == 2
-    answers = [answer for answer in first.of(Answered) if answer.cast is Cast.MULTICAST]
+    answers = [answer for answer in first.of(AnswerReceived) if answer.cast is Cast.MULTICAST]
     assert max(answer.sequence for answer in answers) >= 9
 
 
@@ -390,21 +392,21 @@ def test_many_peers_are_asked_over_half_a_period(number, spread_s):
 def test_what_the_process_slept_through_is_not_all_made_up_for():
     node, peer = mesh(2, period_s=0.01)
     network = _ran([node, peer], 0.1)
-    before = len(node.of(Asked))
+    before = len(node.of(RequestSent))
     network.now = 1.105
     for _ in range(10):
         network.do(node, node.omping.tick(network.now))
-    assert len(node.of(Asked)) == before + 4
+    assert len(node.of(RequestSent)) == before + 4
 
 
 def test_a_little_that_was_slept_through_is_made_up_for():
     node, peer = mesh(2, period_s=0.01)
     network = _ran([node, peer], 0.1)
-    before = len(node.of(Asked))
+    before = len(node.of(RequestSent))
     network.now = 0.125
     for _ in range(10):
         network.do(node, node.omping.tick(network.now))
-    assert len(node.of(Asked)) == before + 2
+    assert len(node.of(RequestSent)) == before + 2
 
 
 def test_more_queries_than_the_rate_are_not_answered():
@@ -427,7 +429,7 @@ def test_a_refusal_of_the_kernel_is_told_once_and_ends_nothing():
     node = mesh(2)[0]
     Network([node]).start()
     said = [effect for _ in range(3) for effect in node.omping.refused(113, 0.5)]
-    assert said == [Say(text="omping: Send message error: No route to host", error=True)]
+    assert said == [OutputLine(text="omping: Send message error: No route to host", error=True)]
     assert "firewall" in next(iter(node.omping.refused(1, 0.5))).text
     assert node.status is None
 

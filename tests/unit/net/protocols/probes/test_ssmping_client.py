@@ -12,16 +12,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness.net.protocols.probes.program import (
-    Answered,
+    AnswerReceived,
     Cast,
-    Ended,
     Endpoint,
-    Figures,
-    Incoming,
+    IncomingDatagram,
     Join,
+    PeerStatistics,
+    ProgramExited,
 )
 from multicast_harness.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
-from multicast_harness.net.protocols.probes.ssmping_statistics import Account, square_root
+from multicast_harness.net.protocols.probes.ssmping_statistics import AnswerStatistics, square_root
 from multicast_harness.net.wire import ssmping
 from ssmping_bench import ASKER, SERVER, Bench, Loss, answer_lines, lines, statistics
 
@@ -106,7 +106,7 @@ def test_opened_after_three_and_a_half_seconds():
     said = bench.run()
     assert "   3 packets received, 0% packet loss since first mc packet (seq 5) recvd" in lines(said)
     assert bench.status == 0
-    figures = {item.cast: item for item in said if isinstance(item, Figures)}
+    figures = {item.cast: item for item in said if isinstance(item, PeerStatistics)}
     assert (figures[Cast.MULTICAST].received, figures[Cast.MULTICAST].first) == (3, 5)
     assert figures[Cast.MULTICAST].loss == pytest.approx(4 / 7)
     assert figures[Cast.UNICAST].loss == 0
@@ -163,9 +163,9 @@ def test_a_duplicate_is_told_and_not_counted():
     assert "  unicast from 10.77.0.1, seq=1 dist=0 time=0.100 ms (DUP!)" in lines(said)
     assert "multicast from 10.77.0.1, seq=2 dist=0 time=0.100 ms (DUP!)" in lines(said)
     assert "   2 packets received, 0% packet loss" in lines(said)
-    figures = [item for item in said if isinstance(item, Figures)]
+    figures = [item for item in said if isinstance(item, PeerStatistics)]
     assert [(item.received, item.duplicates) for item in figures] == [(2, 2), (2, 2)]
-    assert sum(item.duplicate for item in said if isinstance(item, Answered)) == 4
+    assert sum(item.duplicate for item in said if isinstance(item, AnswerReceived)) == 4
 
 
 @pytest.mark.parametrize(
@@ -182,7 +182,7 @@ def test_an_interrupt_says_the_statistics():
     program.tick(1.0)
     ended = list(program.interrupt(1.5))
     assert statistics(ended)[0] == "2 packets transmitted, time 1500 ms"
-    assert ended[-1] == Ended(status=1)
+    assert ended[-1] == ProgramExited(status=1)
     assert program.next_deadline() is None
     assert not list(program.interrupt(1.6))
     assert not list(program.tick(2.0))
@@ -224,7 +224,9 @@ def answer(number, *, pid=0x4044, sent_s=None):
 
 
 def from_group(payload, sender=SERVER):
-    return Incoming(payload=payload, sender=Endpoint(address=sender, port=4321), by_group=True, hops=64)
+    return IncomingDatagram(
+        payload=payload, sender=Endpoint(address=sender, port=4321), by_group=True, hops=64
+    )
 
 
 def asked(times, **more):
@@ -266,7 +268,7 @@ def asked_and_heard(times, numbers):
 
 def test_a_duplicate_is_forgotten_when_its_place_is_taken():
     """The original has a table of a hundred numbers: after 101 a second 1 is new to it."""
-    account = Account()
+    account = AnswerStatistics()
     assert account.is_new(1)
     assert not account.is_new(1)
     assert account.is_new(101)
@@ -285,7 +287,7 @@ ANSWER = re.compile(r" *(unicast|multicast) from \S+ seq=(\d+) dist=\d+ time=(\d
 def test_the_figures_of_real_runs_come_out_again(sample):
     """From the lines of each answer that Debian's programs printed, their statistics to the last digit."""
     said = (SAMPLES / f"{sample}.txt").read_text(encoding="utf-8").splitlines()
-    accounts = {cast: Account() for cast in Cast}
+    accounts = {cast: AnswerStatistics() for cast in Cast}
     for line in said:
         if (match := ANSWER.match(line)) and accounts[Cast(match[1])].is_new(int(match[2])):
             accounts[Cast(match[1])].add(int(match[2]), int(match[3] + match[4]))
@@ -293,12 +295,12 @@ def test_the_figures_of_real_runs_come_out_again(sample):
     unicast, multicast = accounts[Cast.UNICAST], accounts[Cast.MULTICAST]
     at = said.index("unicast:")
     assert said[at + 1] == f"   {unicast.received} packets received, {unicast.loss(sent)}% packet loss"
-    assert said[at + 2] == unicast.trips()
+    assert said[at + 2] == unicast.rtt_line()
     if multicast.received:
         loss = multicast.loss_since_first(sent)
         assert said[at + 4].startswith(f"   {multicast.received} packets received, {loss}% packet loss since")
         assert f"(seq {multicast.first})" in said[at + 4]
-        assert said[at + 5] == multicast.trips()
+        assert said[at + 5] == multicast.rtt_line()
     else:
         assert said[at + 4] == "   0 packets received, 100% packet loss"
 
@@ -319,7 +321,7 @@ def test_the_square_root_is_the_original_s():
 
 
 def test_a_server_that_answers_more_than_it_was_asked_has_no_loss_below_zero():
-    account = Account()
+    account = AnswerStatistics()
     for number in range(1, 301):
         account.is_new(number)
         account.add(number % 100 + 1, 1)
@@ -375,7 +377,7 @@ def test_any_bytes_of_the_server_s_neither_stop_it_nor_make_it_send(rest, kept, 
     program = client(count=None)
     program.start(0.0, 1)
     sender = Endpoint(address=SERVER, port=4321)
-    datagram = Incoming(payload=answer(1)[:kept] + rest, sender=sender, by_group=by_group, hops=64)
+    datagram = IncomingDatagram(payload=answer(1)[:kept] + rest, sender=sender, by_group=by_group, hops=64)
     kinds = {type(effect).__name__ for effect in program.receive(datagram, 0.1)}
     assert kinds <= {"Say", "Answered"}
     assert all(line.isprintable() for line in lines(program.receive(datagram, 0.2)))

@@ -9,7 +9,7 @@ from ipaddress import IPv4Address, ip_address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.probes.program import Ended, Endpoint, Incoming, Transmit
+from multicast_harness.net.protocols.probes.program import Endpoint, IncomingDatagram, ProgramExited, Transmit
 from multicast_harness.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
 from multicast_harness.net.wire import ssmping
 from multicast_harness.net.wire.ssmping import SsmpingRequest
@@ -26,7 +26,7 @@ def request(**more):
 
 
 def incoming(payload, sender=ASKER, port=40000):
-    return Incoming(
+    return IncomingDatagram(
         payload=payload, sender=Endpoint(address=sender, port=port), by_group=False, hops=64, to=OWN
     )
 
@@ -84,7 +84,7 @@ def test_a_refusal_is_told():
 
 def test_it_ends_when_it_is_interrupted():
     program = server()
-    assert list(program.interrupt(1.0)) == [Ended(status=0)]
+    assert list(program.interrupt(1.0)) == [ProgramExited(status=0)]
     assert list(program.receive(incoming(request()), 1.0)) == []
     assert list(program.interrupt(2.0)) == []
     assert program.next_deadline() is None

@@ -6,22 +6,22 @@ from ipaddress import IPv4Address
 import pytest
 from multicast_harness.net.protocols.probes.program import (
     Cast,
-    Ended,
     Endpoint,
-    Figures,
-    Incoming,
+    IncomingDatagram,
     Join,
+    PeerStatistics,
+    ProgramExited,
     Transmit,
 )
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.messages import MessageLog
-from multicast_harness.net.protocols.totem.packing import Assembler, divide, room
+from multicast_harness.net.protocols.totem.packing import Assembler, fragment, payload_capacity
 from multicast_harness.net.protocols.totem.program import (
     REAL_HOP_S,
     ClusterNode,
     ClusterNodeConfig,
     RingFormed,
-    paced,
+    scale_for_hop_time,
 )
 from multicast_harness.net.wire import totem
 
@@ -79,7 +79,7 @@ def test_without_a_group_each_node_gets_a_copy():
 def test_strangers_and_rubbish_are_passed_over(sender, payload):
     program = node()
     program.start(0.0, 5405)
-    datagram = Incoming(
+    datagram = IncomingDatagram(
         payload=payload, sender=Endpoint(address=IPv4Address(sender), port=5405), by_group=True
     )
     assert list(program.receive(datagram, 0.1)) == []
@@ -93,19 +93,19 @@ def test_alone_it_forms_a_ring_of_one_and_says_goodbye():
     assert [one.members for one in effects if isinstance(one, RingFormed)] == [(NODES[0],)]
     end = list(program.interrupt(10.0))
     assert sent(end)[0][1].leaving
-    figures = [one for one in end if isinstance(one, Figures)]
+    figures = [one for one in end if isinstance(one, PeerStatistics)]
     assert [(one.peer, one.cast, one.sent, one.received) for one in figures] == [
         (NODES[1], Cast.MULTICAST, 9, 0),
         (NODES[2], Cast.MULTICAST, 9, 0),
     ]
-    assert end[-1] == Ended(status=0)
+    assert end[-1] == ProgramExited(status=0)
     assert program.next_deadline() is None
 
 
 def test_long_messages_are_divided_and_put_together():
     data = bytes(range(256)) * 30
-    size = room(1500, 4)
-    packets = list(divide(data, size))
+    size = payload_capacity(1500, 4)
+    packets = list(fragment(data, size))
     assert len(packets) == 6
     assert all(len(packet) + totem.MULTICAST_HEADER + 28 <= 1500 for packet in packets)
     assembler = Assembler()
@@ -113,21 +113,21 @@ def test_long_messages_are_divided_and_put_together():
 
 
 def test_the_rest_of_a_message_that_began_before_is_left_out():
-    packets = list(divide(b"x" * 300, 100))
+    packets = list(fragment(b"x" * 300, 100))
     assembler = Assembler()
     assert [assembler.add(1, packet) for packet in packets[1:]] == [None, None]
     assert assembler.add(1, b"") is None
-    assert [assembler.add(1, packet) for packet in divide(b"next", 100)] == [b"next"]
+    assert [assembler.add(1, packet) for packet in fragment(b"next", 100)] == [b"next"]
 
 
 def test_a_slower_token_lowers_what_counts_its_visits():
     config = TotemConfig.for_cluster(3)
-    assert paced(config, REAL_HOP_S) == replace(config, join_pause_s=REAL_HOP_S)
-    slow = paced(config, 100 * REAL_HOP_S)
+    assert scale_for_hop_time(config, REAL_HOP_S) == replace(config, join_pause_s=REAL_HOP_S)
+    slow = scale_for_hop_time(config, 100 * REAL_HOP_S)
     assert (slow.most_visits_without_progress, slow.idle_visits, slow.misses) == (25, 1, 1)
 
 
 def test_as_many_messages_go_round_with_a_slower_token():
     config = TotemConfig.for_cluster(3)
-    assert paced(config, 10 * REAL_HOP_S).window == 10 * config.window
-    assert paced(config, 10_000 * REAL_HOP_S).window < MessageLog().limit / 2
+    assert scale_for_hop_time(config, 10 * REAL_HOP_S).window == 10 * config.window
+    assert scale_for_hop_time(config, 10_000 * REAL_HOP_S).window < MessageLog().limit / 2

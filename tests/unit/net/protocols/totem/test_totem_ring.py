@@ -8,7 +8,7 @@ import random
 
 import pytest
 from multicast_harness.net.protocols.totem.config import TotemConfig
-from multicast_harness.net.protocols.totem.effects import Asked, Reopen, Why
+from multicast_harness.net.protocols.totem.effects import GatherReason, Reopen, RetransmitRequested
 from multicast_harness.net.wire.totem import MergeDetect, Multicast, RingId
 from totem_ring import Cluster, everything
 
@@ -65,7 +65,7 @@ def test_lost_messages_are_sent_again():
     cluster.run_until(14)
     assert len(cluster.delivered(1)) == 3 * 100
     assert cluster.delivered(1) == cluster.delivered(2) == cluster.delivered(3)
-    assert any(isinstance(one, Asked) for _, one in cluster.said[2])
+    assert any(isinstance(one, RetransmitRequested) for _, one in cluster.said[2])
     assert len(cluster.rings(1)) == len([ring for ring in cluster.rings(1) if ring[0] < 5])
 
 
@@ -81,7 +81,7 @@ def test_a_mute_node_is_left_alone_and_the_others_go_on():
     cluster = loaded(mute(3))
     assert cluster.members()[1] == cluster.members()[2] == (1, 2)
     assert cluster.rings(3)[-1][1].members == (3,)
-    failed = [at_s for at_s, why in cluster.gathered(1) if why is Why.FAILED_TO_RECEIVE]
+    failed = [at_s for at_s, why in cluster.gathered(1) if why is GatherReason.FAILED_TO_RECEIVE]
     assert 8 < failed[0] < 12
 
 

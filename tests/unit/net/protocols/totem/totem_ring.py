@@ -5,7 +5,13 @@ from collections import defaultdict
 from itertools import count
 
 from multicast_harness.net.protocols.totem.config import TotemConfig
-from multicast_harness.net.protocols.totem.effects import Delivered, Formed, Gathering, ToAll, ToNode
+from multicast_harness.net.protocols.totem.effects import (
+    Delivered,
+    Gathering,
+    RingInstalled,
+    SendToAll,
+    SendToNode,
+)
 from multicast_harness.net.protocols.totem.node import TotemNode
 from multicast_harness.net.wire import totem
 
@@ -78,11 +84,11 @@ class Cluster:
     def carry_out(self, number, effects):
         for effect in effects:
             match effect:
-                case ToAll():
+                case SendToAll():
                     for other in self.nodes:
                         if other != number:
                             self._carry(number, other, effect.message, to_all=True)
-                case ToNode():
+                case SendToNode():
                     self._carry(number, effect.node, effect.message, to_all=False)
                 case _:
                     self.said[number].append((round(self.now, 4), effect))
@@ -103,7 +109,7 @@ class Cluster:
         }
 
     def rings(self, number):
-        return [(at_s, one) for at_s, one in self.said[number] if isinstance(one, Formed)]
+        return [(at_s, one) for at_s, one in self.said[number] if isinstance(one, RingInstalled)]
 
     def delivered(self, number):
         return [one.data for _, one in self.said[number] if isinstance(one, Delivered)]
