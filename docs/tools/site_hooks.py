@@ -12,7 +12,16 @@ from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files
 
 ROOT = Path(__file__).resolve().parents[2]
-PUBLISHED = ("*.md", "LICENSE", "docs/**/*.md", "docs/images/*", "docs/tools/*.css", "scenarios/**/*", "topologies/*", "schema/*")
+PUBLISHED = (
+    "*.md",
+    "LICENSE",
+    "docs/**/*.md",
+    "docs/images/*",
+    "docs/tools/*.css",
+    "scenarios/**/*",
+    "topologies/*",
+    "schema/*",
+)
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:

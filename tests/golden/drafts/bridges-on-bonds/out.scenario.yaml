@@ -1,32 +1,32 @@
 # corosync.conf: corosync.conf, 29 lines: 22 used, 7 without influence on multicast, 0 not understood
-# pve1.interfaces: /etc/network/interfaces of ifupdown, 17 lines: 15 used, 2 without influence on multicast, 0 not understood
-# pve2.interfaces: /etc/network/interfaces of ifupdown2, 23 lines: 21 used, 2 without influence on multicast, 0 not understood
+# pve1.interfaces: /etc/network/interfaces (ifupdown), 17 lines: 15 used, 2 without influence on multicast, 0 not understood
+# pve2.interfaces: /etc/network/interfaces (ifupdown2), 23 lines: 21 used, 2 without influence on multicast, 0 not understood
 # rack1.cfg: Cisco IOS or IOS-XE, 31 lines: 30 used, 1 without influence on multicast, 0 not understood
 # rack2.cfg: Cisco IOS or IOS-XE, 23 lines: 22 used, 1 without influence on multicast, 0 not understood
 scenario: The cluster in VLAN 50 on rack1 and rack2
-source: what the configurations say
-# The cluster's VLAN is 50: Vlan50 of rack1 has 10.50.0.2/24, and the cluster's nodes are in it. --vlan takes another one.
-# pve3: bonded to rack1 and rack2, which must be one for that (MLAG, vPC). Here the cables end at rack1
+source: imported from device configurations
+# The cluster VLAN is 50 (Vlan50 on rack1 has the address 10.50.0.2/24, in the cluster nodes' subnet). Use --vlan to select a different VLAN.
+# pve3: a bond to rack1 and rack2 requires a multi-chassis LAG (MLAG, vPC); this scenario connects all member links to rack1
 speed: 30
 duration: 600s
 network:
   subnet: 10.50.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     rack1:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {50: {address: 10.50.0.2}}
     rack2:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {50: {address: 10.50.0.3}}
-    pve1-vmbr0:  # /etc/network/interfaces of ifupdown
+    pve1-vmbr0:  # /etc/network/interfaces (ifupdown)
       profile: linux-bridge
-      bond: {mode: active-backup, on: [rack1.50, rack2.50], primary: eno1}  # GigabitEthernet1/0/1 of rack1: pve1 eno1; GigabitEthernet1/0/1 of rack2: pve1 eno2
+      bond: {mode: active-backup, on: [rack1.50, rack2.50], primary: eno1}  # GigabitEthernet1/0/1 on rack1: pve1 eno1; GigabitEthernet1/0/1 on rack2: pve1 eno2
   nodes:
-    pve1: {on: pve1-vmbr0, address: 10.50.0.11}  # behind its own bridge vmbr0
-    pve2: {bond: {mode: 802.3ad, on: [rack1, rack1], lacp_rate: fast, xmit_hash_policy: layer2+3}, vlan: 50, address: 10.50.0.12}  # Port-channel12 of rack1: pve2 bond0
-    pve3: {bond: {mode: 802.3ad, on: [rack1, rack1]}, vlan: 50, address: 10.50.0.13}  # GigabitEthernet1/0/3 of rack1: pve3; GigabitEthernet1/0/3 of rack2: pve3
+    pve1: {on: pve1-vmbr0, address: 10.50.0.11}  # connected through its local bridge vmbr0
+    pve2: {bond: {mode: 802.3ad, on: [rack1, rack1], lacp_rate: fast, xmit_hash_policy: layer2+3}, vlan: 50, address: 10.50.0.12}  # Port-channel12 on rack1: pve2 bond0
+    pve3: {bond: {mode: 802.3ad, on: [rack1, rack1]}, vlan: 50, address: 10.50.0.13}  # GigabitEthernet1/0/3 on rack1: pve3; GigabitEthernet1/0/3 on rack2: pve3
   links:
-    - [rack1, rack2]  # GigabitEthernet1/0/24 of rack1: rack2
+    - [rack1, rack2]  # GigabitEthernet1/0/24 on rack1: rack2
 traffic:
   ring:
     corosync: all
@@ -61,9 +61,9 @@ traffic:
         provider: corosync_votequorum
       }
 timeline:
-  - {at: 300s, link_down: [pve1-vmbr0, rack1]}  # whoever has two cables should not notice
+  - {at: 300s, link_down: [pve1-vmbr0, rack1]}  # the bond should fail over to its other link
 expect:
   - {cluster: ring, at: 60s, ring: whole, quorate: all}
   - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}
 assumptions:  # input that this scenario does not represent; delete an entry to accept it
-  - {kind: stand-in, file: rack1.cfg, line: 9, text: interface Port-channel13, reason: the multi-chassis LAG is replaced by a LAG to rack1}
+  - {kind: stand-in, file: rack1.cfg, line: 9, text: interface Port-channel13, reason: the multi-chassis LAG is modelled as a single LAG to rack1}

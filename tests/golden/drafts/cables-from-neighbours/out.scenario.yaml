@@ -6,15 +6,15 @@
 # spine.cfg: Cisco NX-OS, 14 lines: 12 used, 2 without influence on multicast, 0 not understood
 # spine.lldp: outputs, 38 lines: 16 used, 22 without influence on multicast, 0 not understood
 scenario: "The cluster in VLAN 44 on attic, cellar, edge-north-01 and spine"
-source: what the configurations say
-# The cluster's VLAN is 44: Vlan44 of edge-north-01 has 10.44.0.2/24, and the cluster's nodes are in it. --vlan takes another one.
-# TenGigabitEthernet1/1/2 of edge-north-01 leads to attic, and does not carry VLAN 44
+source: imported from device configurations
+# The cluster VLAN is 44 (Vlan44 on edge-north-01 has the address 10.44.0.2/24, in the cluster nodes' subnet). Use --vlan to select a different VLAN.
+# TenGigabitEthernet1/1/2 on edge-north-01 connects to attic but does not carry VLAN 44
 speed: 100
 duration: 600s
 network:
   subnet: 10.44.0.0/24
-  spanning_tree: on  # since the cables below form a ring
-  switches:  # read from the configurations, and written anew when they are imported again
+  spanning_tree: on  # required because the links below form a loop
+  switches:  # imported from the configurations; updated when you run mcast import again
     attic:  # Arista EOS
       profile: arista
       vlans: {10: {}, 44: {}}
@@ -32,7 +32,7 @@ network:
     kite2: {on: attic, vlan: 44, address: 10.44.0.12}  # attic Et2: neighbour kite2 (attic.txt:25)
     kite3: {on: cellar, vlan: 44, address: 10.44.0.13}  # kite3 eno2: neighbour cellar (kite3-lldp.txt:20)
   links:
-    - {between: [attic, edge-north-01], vlans: [10]}  # TenGigabitEthernet1/1/2 of edge-north-01 does not carry VLAN 44
+    - {between: [attic, edge-north-01], vlans: [10]}  # TenGigabitEthernet1/1/2 on edge-north-01 does not carry VLAN 44
     - [attic, spine]  # attic Et8: neighbour spine (attic.txt:27)
     - [attic, cellar]  # attic Et9: neighbour cellar (attic.txt:28)
     - [edge-north-01, spine]  # edge-north-01 Te1/1/1: neighbour spine (edge-north-01.txt:30)

@@ -1,18 +1,18 @@
 # corosync.conf: corosync.conf, 26 lines: 20 used, 6 without influence on multicast, 0 not understood
 # others.txt: outputs, 21 lines: 17 used, 4 without influence on multicast, 0 not understood
-# pve1-interfaces.txt: /etc/network/interfaces of ifupdown, 10 lines: 8 used, 2 without influence on multicast, 0 not understood
+# pve1-interfaces.txt: /etc/network/interfaces (ifupdown), 10 lines: 8 used, 2 without influence on multicast, 0 not understood
 # pve1.iptables: outputs, 19 lines: 15 used, 4 without influence on multicast, 0 not understood
 # rack4.cfg: Cisco IOS or IOS-XE, 18 lines: 18 used, 0 without influence on multicast, 0 not understood
 # rack5.cfg: Cisco IOS or IOS-XE, 18 lines: 18 used, 0 without influence on multicast, 0 not understood
 scenario: The cluster in VLAN 44 on rack4-top and rack5-top
-source: what the configurations say
-# The cluster's VLAN is 44: Vlan44 of rack4-top has 10.44.0.2/24, and the cluster's nodes are in it. --vlan takes another one.
-# the rules of pve2 name bond0: write eth0 for the cluster's interface
+source: imported from device configurations
+# The cluster VLAN is 44 (Vlan44 on rack4-top has the address 10.44.0.2/24, in the cluster nodes' subnet). Use --vlan to select a different VLAN.
+# the firewall rules of pve2 refer to bond0; replace the name of the cluster interface with eth0
 speed: 100
 duration: 600s
 network:
   subnet: 10.44.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     rack4-top:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {44: {address: 10.44.0.2}}
@@ -20,7 +20,7 @@ network:
       profile: cisco-catalyst
       vlans: {44: {address: 10.44.0.3}}
   nodes:
-    pve1:  # GigabitEthernet0/1 of rack4-top: pve1 eno1
+    pve1:  # GigabitEthernet0/1 on rack4-top: pve1 eno1
       on: rack4-top
       vlan: 44
       address: 10.44.0.11
@@ -36,7 +36,7 @@ network:
           -A INPUT -i eth0 -p udp -m udp --dport 5405 -j ACCEPT
           -A INPUT -i other0 -j ACCEPT
           COMMIT
-    pve2:  # GigabitEthernet0/2 of rack4-top: pve2 eno1
+    pve2:  # GigabitEthernet0/2 on rack4-top: pve2 eno1
       on: rack4-top
       vlan: 44
       address: 10.44.0.12
@@ -51,9 +51,9 @@ network:
                   ip protocol igmp accept
               }
           }
-    pve3: {on: rack5-top, vlan: 44, address: 10.44.0.13}  # GigabitEthernet0/1 of rack5-top: pve3 eno1
+    pve3: {on: rack5-top, vlan: 44, address: 10.44.0.13}  # GigabitEthernet0/1 on rack5-top: pve3 eno1
   links:
-    - [rack4-top, rack5-top]  # GigabitEthernet0/24 of rack4-top: uplink rack5-top
+    - [rack4-top, rack5-top]  # GigabitEthernet0/24 on rack4-top: uplink rack5-top
 traffic:
   ring:
     corosync: all

@@ -6,23 +6,23 @@
 # tor-b-lldp.txt: outputs, 14 lines: 6 used, 8 without influence on multicast, 0 not understood
 # tor-b.cfg: Arista EOS, 66 lines: 38 used, 20 without influence on multicast, 8 not understood
 scenario: The cluster in VLAN 30 on tor-a and tor-b
-source: what the configurations say
-# The cluster's VLAN is 30: it is called "corosync". --vlan takes another one.
-# Ethernet3 of tor-a leads to hv03, and does not carry VLAN 30
-# Ethernet3 of tor-b leads to hv03, and does not carry VLAN 30
-# hv01, hv02 and hv03: bonded to tor-a and tor-b, which must be one for that (MLAG, vPC). Here the cables end at tor-a
+source: imported from device configurations
+# The cluster VLAN is 30 (it is named "corosync"). Use --vlan to select a different VLAN.
+# Ethernet3 on tor-a connects to hv03 but does not carry VLAN 30
+# Ethernet3 on tor-b connects to hv03 but does not carry VLAN 30
+# hv01, hv02 and hv03: a bond to tor-a and tor-b requires a multi-chassis LAG (MLAG, vPC); this scenario connects all member links to tor-a
 speed: 100
 duration: 600s
 network:
   subnet: 10.30.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     tor-a:  # Arista EOS
       profile: arista
       vlans: {20: {}, 30: {address: 10.30.0.1}}
     tor-b:  # Arista EOS
       profile: arista
       vlans: {20: {}, 30: {address: 10.30.0.2}}
-  # Addresses that are made up, as no file has them: those of hv02.
+  # The input has no address for hv02, so placeholder addresses were assigned.
   nodes:
     hv01: {bond: {mode: 802.3ad, on: [tor-a, tor-a], lacp_rate: fast, xmit_hash_policy: layer3+4}, vlan: 30, address: 10.30.0.11}  # tor-a Et1: neighbour hv01 (tor-a-lldp.txt:10); tor-b Et1: neighbour hv01 (tor-b-lldp.txt:10)
     hv02: {bond: {mode: 802.3ad, on: [tor-a, tor-a]}, vlan: 30, address: 10.30.0.101}  # tor-a Et2: neighbour hv02 (tor-a-lldp.txt:11); tor-b Et2: neighbour hv02 (tor-b-lldp.txt:11)
@@ -71,6 +71,6 @@ assumptions:  # input that this scenario does not represent; delete an entry to 
   - {kind: not-modelled, file: tor-b.cfg, line: 31, text: mlag 102, reason: multi-chassis link aggregation is not modelled}
   - {kind: not-modelled, file: tor-b.cfg, line: 37, text: mlag 103, reason: multi-chassis link aggregation is not modelled}
   - {kind: not-modelled, file: tor-b.cfg, line: 60, text: mlag configuration, reason: multi-chassis link aggregation is not modelled}
-  - {kind: stand-in, file: tor-a.cfg, line: 21, text: interface Port-Channel101, reason: the multi-chassis LAG is replaced by a LAG to tor-a}
-  - {kind: stand-in, file: tor-a.cfg, line: 27, text: interface Port-Channel102, reason: the multi-chassis LAG is replaced by a LAG to tor-a}
-  - {kind: stand-in, file: tor-a.cfg, line: 33, text: interface Port-Channel103, reason: the multi-chassis LAG is replaced by a LAG to tor-a}
+  - {kind: stand-in, file: tor-a.cfg, line: 21, text: interface Port-Channel101, reason: the multi-chassis LAG is modelled as a single LAG to tor-a}
+  - {kind: stand-in, file: tor-a.cfg, line: 27, text: interface Port-Channel102, reason: the multi-chassis LAG is modelled as a single LAG to tor-a}
+  - {kind: stand-in, file: tor-a.cfg, line: 33, text: interface Port-Channel103, reason: the multi-chassis LAG is modelled as a single LAG to tor-a}

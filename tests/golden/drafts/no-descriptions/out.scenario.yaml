@@ -1,34 +1,34 @@
 # left.cfg: Cisco IOS or IOS-XE, 13 lines: 13 used, 0 without influence on multicast, 0 not understood
 # right.cfg: Cisco IOS or IOS-XE, 5 lines: 5 used, 0 without influence on multicast, 0 not understood
 scenario: The cluster in VLAN 20 on left and right
-source: what the configurations say
-# The cluster's VLAN is 20: a guess: it has the most access ports (2). --vlan takes another one.
-# GigabitEthernet0/24 of left leads to right, and does not carry VLAN 20
+source: imported from device configurations
+# The cluster VLAN is 20 (a guess: it has the most access ports (2)). Use --vlan to select a different VLAN.
+# GigabitEthernet0/24 on left connects to right but does not carry VLAN 20
 speed: 100
 duration: 600s
 network:
   subnet: 10.20.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     left:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {10: {}, 20: {snooping: off}}
     right:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {10: {querier: on}, 20: {querier: {address: 10.20.0.9}}}
-  # Please say where the nodes are plugged in: what has no port behind it is a guess.
-  # Addresses that are made up, as no file has them: those of n1, n2 and n3.
+  # Check where each node is connected. Entries with no port in their comment are guesses.
+  # The input has no address for n1, n2 and n3, so placeholder addresses were assigned.
   nodes:
     n1: {on: left, vlan: 20, address: 10.20.0.101}
     n2: {on: right, vlan: 20, address: 10.20.0.102}
     n3: {on: left, vlan: 20, address: 10.20.0.103}
   links:
-    - {between: [left, right], vlans: [10]}  # GigabitEthernet0/24 of left does not carry VLAN 20
+    - {between: [left, right], vlans: [10]}  # GigabitEthernet0/24 on left does not carry VLAN 20
 traffic:
   totem: {group: 239.192.3.20}
 expect:
   - {deliver: totem, result: all}
 assumptions:  # input that this scenario does not represent; delete an entry to accept it
-  - {kind: guess, file: left.cfg, line: 2, text: no ip igmp snooping vlan 20, reason: "VLAN 20 is assumed to be the cluster's, because it has the most access ports (2)"}
+  - {kind: guess, file: left.cfg, line: 2, text: no ip igmp snooping vlan 20, reason: VLAN 20 is assumed to be the cluster VLAN because it has the most access ports (2)}
   - {kind: stand-in, file: left.cfg, line: 0, reason: "no cluster configuration was given, so a generic multicast stream replaces its traffic"}
   - {kind: guess, file: left.cfg, line: 0, reason: "no port description or neighbour table names n1, so it is placed on left"}
   - {kind: guess, file: right.cfg, line: 0, reason: "no port description or neighbour table names n2, so it is placed on right"}

@@ -1,35 +1,35 @@
 # corosync.conf: corosync.conf, 25 lines: 19 used, 6 without influence on multicast, 0 not understood
 # office-2930.txt: ProCurve or ArubaOS-Switch (HP), 21 lines: 13 used, 8 without influence on multicast, 0 not understood
 # office-lldp.txt: outputs, 11 lines: 7 used, 4 without influence on multicast, 0 not understood
-# prox1.txt: /etc/network/interfaces of ifupdown, 68 lines: 32 used, 30 without influence on multicast, 6 not understood
-# prox2.txt: /etc/network/interfaces of ifupdown, 68 lines: 32 used, 30 without influence on multicast, 6 not understood
+# prox1.txt: /etc/network/interfaces (ifupdown), 68 lines: 32 used, 30 without influence on multicast, 6 not understood
+# prox2.txt: /etc/network/interfaces (ifupdown), 68 lines: 32 used, 30 without influence on multicast, 6 not understood
 # serverraum-5130.cfg: H3C or HPE Comware, 39 lines: 26 used, 13 without influence on multicast, 0 not understood
 scenario: The cluster in VLAN 90 on office-2930 and serverraum-5130
-source: what the configurations say
-# The cluster's VLAN is 90: Vlan-interface90 of serverraum-5130 has 192.168.90.2/24, and the cluster's nodes are in it. --vlan takes another one.
-# Trk1 of office-2930 leads to serverraum-5130, and does not carry VLAN 90
+source: imported from device configurations
+# The cluster VLAN is 90 (Vlan-interface90 on serverraum-5130 has the address 192.168.90.2/24, in the cluster nodes' subnet). Use --vlan to select a different VLAN.
+# Trk1 on office-2930 connects to serverraum-5130 but does not carry VLAN 90
 speed: 30
 duration: 600s
 network:
   subnet: 192.168.90.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     office-2930:  # ProCurve or ArubaOS-Switch (HP)
       profile: hp-procurve-data-driven
       vlans: {1: {}, 90: {snooping: on, querier: off}}
     serverraum-5130:  # H3C or HPE Comware
       profile: comware
       vlans: {1: {}, 90: {snooping: on, querier: {address: 192.168.90.2}}}
-    prox1-vmbr1:  # /etc/network/interfaces of ifupdown
+    prox1-vmbr1:  # /etc/network/interfaces (ifupdown)
       profile: linux-bridge
       bond: {mode: active-backup, on: [office-2930.90, serverraum-5130.90]}  # office-2930 5: neighbour prox1 (office-lldp.txt:9); prox1 eno3: neighbour serverraum-5130 (prox1.txt:58)
-    prox2-vmbr1:  # /etc/network/interfaces of ifupdown
+    prox2-vmbr1:  # /etc/network/interfaces (ifupdown)
       profile: linux-bridge
       bond: {mode: active-backup, on: [office-2930.90, serverraum-5130.90]}  # office-2930 6: neighbour prox2 (office-lldp.txt:10); prox2 eno3: neighbour serverraum-5130 (prox2.txt:58)
   nodes:
-    prox1: {on: prox1-vmbr1, address: 192.168.90.11}  # behind its own bridge vmbr1
-    prox2: {on: prox2-vmbr1, address: 192.168.90.12}  # behind its own bridge vmbr1
+    prox1: {on: prox1-vmbr1, address: 192.168.90.11}  # connected through its local bridge vmbr1
+    prox2: {on: prox2-vmbr1, address: 192.168.90.12}  # connected through its local bridge vmbr1
   links:
-    - {between: [serverraum-5130, office-2930], vlans: [1]}  # Trk1 of office-2930 does not carry VLAN 90
+    - {between: [serverraum-5130, office-2930], vlans: [1]}  # Trk1 on office-2930 does not carry VLAN 90
 traffic:
   ring:
     corosync: all
@@ -60,7 +60,7 @@ traffic:
         two_node: 1
       }
 timeline:
-  - {at: 300s, link_down: [prox1-vmbr1, office-2930]}  # whoever has two cables should not notice
+  - {at: 300s, link_down: [prox1-vmbr1, office-2930]}  # the bond should fail over to its other link
 expect:
   - {cluster: ring, at: 60s, ring: whole, quorate: all}
   - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}
