@@ -14,6 +14,8 @@ from multicast_harness.ingest.configs.base.line_coverage import vlan_subject
 
 Value = bool | int | float | str
 Settings = dict[str, Value]
+_Lines = dict[str, int]
+"""The source line of each setting, keyed by the name that the setting has in a scenario file."""
 STANDARD_MTU = 1500
 
 
@@ -74,6 +76,42 @@ class Vlan:
     tagged: list[str] = field(default_factory=list)
     untagged: list[str] = field(default_factory=list)
     trunk_groups: set[str] = field(default_factory=set)
+    private: str = ""
+    """The private VLAN type: primary, isolated or community."""
+    primary: int | None = None
+    """The primary VLAN of an isolated or community VLAN."""
+    lines: _Lines = field(default_factory=dict, compare=False)
+    """The lines of ``vlan`` (the declaration), ``state`` and ``private``."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AclEntry:
+    """An entry of an IPv4 access list. An empty field matches everything.
+
+    ``action`` is permit or deny, and ``protocol`` is igmp, udp, tcp, icmp, pim or a number. Addresses are
+    prefixes such as ``10.0.0.0/24``. Ports are a number or a range such as ``5404-5405``.
+    """
+
+    action: str
+    protocol: str = ""
+    source: str = ""
+    destination: str = ""
+    source_ports: str = ""
+    destination_ports: str = ""
+    line: int = field(default=0, compare=False)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StormLimit:
+    """The multicast storm control threshold of a port. ``unit`` is percent, pps or bps."""
+
+    level: float
+    unit: str
+
+    @property
+    def blocks_all(self) -> bool:
+        """Whether the port drops all the multicast traffic that it receives."""
+        return self.level == 0
 
 
 @dataclass(slots=True, kw_only=True)
@@ -100,6 +138,10 @@ class RoutedInterface:
     settings: Settings = field(default_factory=dict)
     """The IGMP settings."""
     description: str = ""
+    acl_in: str = ""
+    acl_out: str = ""
+    lines: _Lines = field(default_factory=dict, compare=False)
+    """The lines of ``port`` (the declaration), ``mode``, ``state``, ``acl_in`` and ``acl_out``."""
 
     @property
     def subject(self) -> str:
@@ -123,7 +165,8 @@ class RoutedInterface:
 class Port:
     """A switch port, or a LAG with its ``members``.
 
-    ``mode`` is access, trunk, member (of ``lag``), routed, or default if no mode is configured.
+    ``mode`` is access, trunk, member (of ``lag``), routed, monitor (a SPAN destination), or default if no
+    mode is configured. The fields hold what the file says; ``_switchports`` applies the platform's defaults.
     """
 
     name: str
@@ -142,6 +185,26 @@ class Port:
     """The mode of a LAG: lacp or static."""
     settings: Settings = field(default_factory=dict)
     description: str = ""
+    lacp: str = ""
+    """The LACP mode of a LAG: active, passive or off. Empty if it is unknown."""
+    mlag: int | None = None
+    """The identifier that a LAG shares with its counterpart on the MLAG, vPC, VLT or VSX peer."""
+    is_peer_link: bool = False
+    protected: bool = False
+    """Whether the port exchanges no traffic with the other protected ports of the switch."""
+    promiscuous: bool = False
+    """Whether it is a promiscuous port of the primary private VLAN ``vlan``."""
+    acl_in: str = ""
+    acl_out: str = ""
+    """Keys of ``Device.acls``."""
+    storm_control: StormLimit | None = None
+    speed: int | None = None
+    """The speed in Mbit/s, if the configuration or the name of the port gives it."""
+    refused_groups: tuple[str, ...] = ()
+    """The prefixes of the groups whose IGMP reports the port ignores."""
+    lines: _Lines = field(default_factory=dict, compare=False)
+    """The lines of ``port`` (the declaration), ``mode``, ``vlan``, ``native``, ``vlans``, ``state``, ``mtu``,
+    ``members`` and ``lacp``, and of the fields from ``mlag`` to ``refused_groups``."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -266,6 +329,15 @@ class Device(Groups):
     vlan_ifs: dict[str, VlanInterface] = field(default_factory=dict)
     tunnels: dict[str, Tunnel] = field(default_factory=dict)
     cluster: Cluster | None = None
+    acls: dict[str, tuple[AclEntry, ...]] = field(default_factory=dict)
+    """The applied access lists that can be represented exactly. The first match wins, with a final deny."""
+    lists_vlans: bool | None = None
+    """True if only the VLANs in ``vlans`` exist, False if using a VLAN creates it, and None if unknown."""
+    mlag_domain: str = ""
+    """The identifier that the two switches of an MLAG, vPC, VLT or VSX pair share."""
+    stack_members: set[int] = field(default_factory=set)
+    lines: _Lines = field(default_factory=dict, compare=False)
+    """The lines of ``mtu``, ``mlag_domain`` and ``lists_vlans``."""
 
     def __post_init__(self) -> None:
         """Share the set of referenced VLANs between IGMP and MLD."""
@@ -275,6 +347,12 @@ class Device(Groups):
         """Return a VLAN, declaring it if necessary."""
         self.named.add(number)
         return self.vlans.setdefault(number, Vlan(number=number))
+
+    def has_vlan(self, number: int) -> bool | None:
+        """Return whether a VLAN that a port uses exists, or None if the configuration does not show it."""
+        if number == 1 or number in self.vlans:
+            return True
+        return None if self.lists_vlans is None else not self.lists_vlans
 
     def port(self, name: str) -> Port:
         """Return a port, creating it if necessary."""
