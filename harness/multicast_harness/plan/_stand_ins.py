@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
@@ -24,10 +24,21 @@ _BOND_HASH = (
 )
 
 
-def with_assumptions(plan: Plan, variant: LoadedVariant, names: Names) -> Plan:
-    """Return the plan with the assumptions of its scenario file and those of the planner."""
+def with_assumptions(
+    plan: Plan, variant: LoadedVariant, names: Names, made: Iterable[Assumption] = ()
+) -> Plan:
+    """Return the plan with the assumptions of its scenario file and those of the planner.
+
+    ``made`` holds the assumptions of the earlier planning stages.
+    """
     written = (entry.as_assumption() for entry in variant.scenario.assumptions or ())
-    found = (*written, *_traffic(variant, plan), *_bonds(plan), *unverified_defaults(variant, names, plan))
+    found = (
+        *written,
+        *made,
+        *_traffic(variant, plan),
+        *_bonds(plan),
+        *unverified_defaults(variant, names, plan),
+    )
     return replace(
         plan,
         assumptions=tuple(dict.fromkeys(item for item in found if isinstance(item, Assumption))),

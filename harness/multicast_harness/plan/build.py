@@ -117,7 +117,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False) -> Plan:
         expectations=expected,
         quirk=scenario.quirk or "",
     )
-    plan = with_assumptions(plan, variant, names)
+    plan = with_assumptions(plan, variant, names, mistakes.assumptions)
     found = (*network.warnings, *timeline.warnings, *warnings_of(variant, names, plan))
     return replace(
         plan, warnings=(*variant.warnings, *(variant.where(loc).problem(text) for loc, text in found))

@@ -6,6 +6,7 @@ Option names and defaults follow the Linux kernel (Documentation/networking/bond
 
 from __future__ import annotations
 
+import re
 from enum import StrEnum
 from typing import Self
 
@@ -89,6 +90,10 @@ class Bond(Strict):
         le=MAX_RESEND_IGMP,
         description="The number of times that memberships are reported after a failover.",
     )
+    port: str | None = Field(
+        None,
+        description='For a bridge, the entry under "ports" that configures the bond. Defaults to bond0.',
+    )
 
     @property
     def interfaces(self) -> tuple[str, ...]:
@@ -122,7 +127,8 @@ class Bond(Strict):
                     f"{key} does not apply to bond mode {self.mode}; it is only valid for {', '.join(modes)}"
                 )
         switches = dict.fromkeys(text.partition(":")[0] for text in self.on)
-        if self.is_aggregate and len(switches) > 1:
+        has_named_ports = not all(re.fullmatch(r"[^:]*(:p[0-9]+)?", text) for text in self.on)
+        if self.is_aggregate and len(switches) > 1 and not has_named_ports:  # they may form an MLAG pair
             named = " and ".join(switches)
             raise ValueError(
                 f"a bond in mode {self.mode} cannot connect to {named}: all member links must connect to "

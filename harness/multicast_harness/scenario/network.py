@@ -21,6 +21,7 @@ from pydantic import (
 )
 from pydantic_core import PydanticCustomError
 
+from multicast_harness.scenario._firewall import Firewall as Firewall  # noqa: PLC0414  re-exported
 from multicast_harness.scenario.bonds import Bond
 from multicast_harness.scenario.fields import (
     Count,
@@ -37,7 +38,6 @@ from multicast_harness.scenario.fields import (
     RouterPlace,
     Subnet,
     Subnet6,
-    Texts,
     VlanId,
 )
 from multicast_harness.scenario.hosts import EmulatedHost
@@ -62,25 +62,7 @@ NicName = Annotated[str, Field(pattern=r"^[A-Za-z][A-Za-z0-9_-]{0,14}$")]
 _ACCESS = "The access VLAN of the switch port, if the switch has VLANs. Equivalent to on: sw1.20."
 
 
-class Firewall(Strict):
-    """Firewall rules in each tool's native syntax, as a customer would supply them.
-
-    The rules are in effect before the scenario starts.
-    """
-
-    iptables: Texts | None = Field(
-        None, description="One or more rules (-A INPUT ...), or the output of iptables-save."
-    )
-    ip6tables: Texts | None = Field(None, description="Like iptables, but for IPv6.")
-    nft: Texts | None = Field(None, description="A ruleset in the format that nft -f reads.")
-
-    @model_validator(mode="after")
-    def _has_rules(self) -> Self:
-        if not any((self.iptables, self.ip6tables, self.nft)):
-            raise ValueError("this firewall has no rules; add rules under iptables, ip6tables or nft")
-        return self
-
-
+_TAGGED = 'If on, the host tags its frames with "vlan" itself, as an interface such as vmbr0.20 does.'
 _PORT_MTU = "The MTU of the switch port, which silently drops larger packets. Defaults to the switch's MTU."
 _STARTS = (
     "The power-on time of a device that starts late. Until then, it does not join groups, send or query."
@@ -100,6 +82,15 @@ _IMPAIRMENT_HINTS = {
 }
 
 
+def _require_vlan(tagged: bool, info: ValidationInfo) -> bool:
+    if tagged and info.data.get("vlan", ...) is None:
+        raise ValueError('a host that tags its frames needs a VLAN; add a key such as "vlan: 20"')
+    return tagged
+
+
+_Tagged = Annotated[OnOff, AfterValidator(_require_vlan)]
+
+
 class Plugged(Strict):
     """The settings that can differ between the interfaces of a node."""
 
@@ -108,6 +99,7 @@ class Plugged(Strict):
         description='A bond of several member links, each connected to a switch. Use it instead of "on".',
     )
     vlan: VlanId | None = Field(None, description=_ACCESS)
+    tagged: _Tagged = Field(False, description=_TAGGED)
     address: HostAddress | None = Field(
         None, description="The IPv4 address. Defaults to the next address in the subnet."
     )
@@ -335,6 +327,7 @@ class Router(Strict):
         ),
     )
     vlan: VlanId | None = Field(None, description=_ACCESS)
+    tagged: _Tagged = Field(False, description=_TAGGED)
     address: HostAddress | None = Field(
         None, description="The IPv4 address. Defaults to an address at the end of the subnet."
     )

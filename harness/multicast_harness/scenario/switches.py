@@ -4,15 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import StrEnum
-from typing import Annotated, ClassVar, Literal
+from typing import Annotated, ClassVar, Literal, Self
 
-from pydantic import BeforeValidator, Field, ValidationInfo, WithJsonSchema, field_validator
+from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, model_validator
 
+from multicast_harness.scenario._firewall import Firewall
+from multicast_harness.scenario._port_filters import AclEntry, PrivateVlan
+from multicast_harness.scenario._switch_ports import AclName, PortName, SourceLines, SwitchPort, check_members
 from multicast_harness.scenario.bonds import Bond
 from multicast_harness.scenario.fields import (
     VLANS,
     Address,
     Count,
+    DeviceName,
     Duration,
     Group,
     Length,
@@ -29,6 +33,8 @@ from multicast_harness.scenario.values import parse_words
 
 MAX_SWITCHES = 9999
 """The limit imposed by the four decimal digits of the switch number in port MAC addresses."""
+_MAX_NAMED_PORTS = 5000
+_LINES = "The configuration line (alder.cfg:12) of each key, which reports cite."
 
 
 class UnregisteredRule(StrEnum):
@@ -261,7 +267,18 @@ class Vlan(SwitchSettings):
     elsewhere: ClassVar[Mapping[str, str]] = {
         **SwitchSettings.elsewhere,
         **dict.fromkeys(
-            ("profile", "emulated", "count", "mtu", "vlans", "vlan_snooping", "bond"),
+            (
+                "profile",
+                "emulated",
+                "count",
+                "mtu",
+                "vlans",
+                "vlan_snooping",
+                "vlan_aware",
+                "bond",
+                "ports",
+                "acls",
+            ),
             "this setting applies to the whole switch, not to one VLAN",
         ),
     }
@@ -273,6 +290,18 @@ class Vlan(SwitchSettings):
     address: Address | None = Field(
         None, description="The switch's address in this VLAN, used as the source address of queries."
     )
+    state: Literal["active", "suspended"] = Field(
+        "active", description="The state of the VLAN. A suspended VLAN forwards no frames."
+    )
+    svi: Literal["up", "down"] = Field(
+        "up", description="The state of the VLAN interface. If down, the switch has no address in this VLAN."
+    )
+    acl_in: AclName | None = Field(None, description="The ACL for packets to the switch itself in this VLAN.")
+    acl_out: AclName | None = Field(
+        None, description="The ACL for packets from the switch itself in this VLAN."
+    )
+    private: PrivateVlan | None = Field(None, description="Make this VLAN a secondary private VLAN.")
+    lines: SourceLines = Field(default_factory=dict, description=_LINES)
 
 
 Vlans = Annotated[dict[VlanKey, Vlan], *VLANS]
@@ -317,8 +346,11 @@ class Switch(SwitchSettings):
         None,
         description=(
             "If on, each VLAN of a Linux bridge snoops independently. This is also the behaviour if the "
-            "key is omitted."
+            "key is omitted. If off, which is the kernel's default, all VLANs share one querier state."
         ),
+    )
+    vlan_aware: OnOff = Field(
+        True, description="If off, the bridge does not filter VLANs, and passes tagged frames unchanged."
     )
     address: Address | None = Field(None, description="The source address of the switch's queries.")
     mtu: int | None = Field(None, ge=68, le=65520, description="The MTU of all ports on the switch.")
@@ -330,23 +362,51 @@ class Switch(SwitchSettings):
         ),
     )
 
-    @field_validator("bond")
-    @classmethod
-    def _reject_bond_with_vlans(cls, bond: Bond | None, info: ValidationInfo) -> Bond | None:
-        if bond is not None and info.data.get("vlans"):
-            raise ValueError(
-                "a bond is not supported on a switch with VLANs; define each member as a separate link "
-                "instead"
-            )
-        return bond
+    ports: dict[PortName, SwitchPort] = Field(
+        default_factory=dict,
+        max_length=_MAX_NAMED_PORTS,
+        description="The ports and port-channels, keyed by the names that the configuration uses.",
+    )
+    mlag_peer: DeviceName | None = Field(None, description="The other switch of an MLAG or vPC pair.")
+    acls: dict[str, tuple[AclEntry, ...]] = Field(
+        default_factory=dict, description="The IPv4 access control lists (ACLs), keyed by name."
+    )
+    forward_firewall: Firewall | None = Field(
+        None,
+        description="Firewall rules whose FORWARD chain filters the IP packets that a Linux bridge forwards.",
+    )
+    lines: SourceLines = Field(default_factory=dict, description=_LINES)
 
-    @field_validator("vlan_snooping")
+    @field_validator("ports")
     @classmethod
-    def _require_per_vlan_snooping(cls, on: bool | None, info: ValidationInfo) -> bool | None:
-        if on is False and info.data.get("vlans"):
-            raise ValueError(
-                "a single querier for all VLANs of a bridge is not modelled; to make a VLAN filter "
-                'multicast without a querier, set "emulated: on" on the bridge and "unregistered: '
-                'router-ports" on that VLAN'
-            )
-        return on
+    def _check_ports(cls, ports: dict[str, SwitchPort]) -> dict[str, SwitchPort]:
+        check_members(ports)
+        return ports
+
+    @model_validator(mode="after")
+    def _check_references(self) -> Self:
+        vlans = self.vlans or {}
+        users: list[tuple[str, SwitchPort | Vlan]] = [*self.ports.items()]
+        users += ((f"VLAN {number}", vlan) for number, vlan in vlans.items())
+        for name, user in users:
+            for acl in (user.acl_in, user.acl_out):
+                if acl is not None and acl not in self.acls:
+                    raise ValueError(f'{name} uses the unknown ACL "{acl}"; define it under "acls"')
+        for number, vlan in vlans.items():
+            primary = None if vlan.private is None else vlan.private.primary
+            if primary is not None and (primary not in vlans or vlans[primary].private is not None):
+                raise ValueError(
+                    f'VLAN {number} has an invalid primary VLAN; list VLAN {primary} under "vlans", without '
+                    '"private"'
+                )
+        for name, port in self.ports.items():
+            if port.mlag is not None and self.mlag_peer is None:
+                raise ValueError(f'{name} has an MLAG number, but the switch has no peer; add "mlag_peer"')
+            if not self.vlan_aware and {"mode", "vlan"} & port.model_fields_set:
+                raise ValueError(
+                    f'{name} cannot have VLAN settings with "vlan_aware: off", because every port passes all '
+                    "tags; remove them"
+                )
+        if self.vlan_snooping and not self.vlan_aware:
+            raise ValueError('"vlan_snooping: on" requires a VLAN-aware bridge; remove "vlan_aware: off"')
+        return self

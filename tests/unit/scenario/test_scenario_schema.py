@@ -71,6 +71,7 @@ def test_variants_know_the_keys_and_require_none() -> None:
     assert "required" not in definitions["ChangedNodes"]
     assert set(definitions["ChangedNodes"]["properties"]) == {
         "count",
+        "tagged",
         "nics",
         "bond",
         "default_route",

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
+from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.plan.resolve.device_names import domain_name, interface_name
 from multicast_harness.scenario.loader import LoadedVariant
@@ -23,12 +24,16 @@ Loc = tuple[str | int, ...]
 
 
 class ErrorCollector:
-    """Collects the validation errors of one variant so that they can all be reported at once."""
+    """Collects the validation errors of one variant so that they can all be reported at once.
+
+    It also collects the ``assumptions`` that planning makes about valid input.
+    """
 
     def __init__(self, variant: LoadedVariant) -> None:
         self._variant = variant
         self._found: list[Problem] = []
         self._count = 0
+        self.assumptions: list[Assumption] = []
 
     def __len__(self) -> int:
         """Return the number of errors, including suppressed ones."""
@@ -43,6 +48,19 @@ class ErrorCollector:
         self._count += 1
         if certain or not self._may_be_secondary(loc):
             self._found.append(self._variant.where(loc, key=key).problem(message))
+
+    def assume(self, loc: Loc, kind: AssumptionKind, reason: str, *, line: str = "") -> None:
+        """Add an assumption about the value at ``loc``. ``line`` is its configuration line, if known."""
+        file, _, number = line.rpartition(":")
+        if not (file and number.isdecimal()):
+            place = self._variant.where(loc)
+            file, number = str(place.file), str(place.line)
+        self.assumptions.append(Assumption(kind=kind, file=file, line=int(number), reason=reason))
+
+    def scenario_line(self, loc: Loc) -> str:
+        """Return ``file:line`` for a location. The file has no folder, so it is the same on every host."""
+        place = self._variant.where(loc)
+        return f"{place.file.name}:{place.line}"
 
     def add_all(self, loc: Loc, found: Iterable[tuple[str, str]]) -> None:
         """Add an error for each (key, message) pair, located at that key's value under ``loc``."""

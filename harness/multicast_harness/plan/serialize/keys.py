@@ -11,6 +11,7 @@ from functools import cache
 from typing import Any
 
 from multicast_harness.net.protocols.dialect import Dialect
+from multicast_harness.plan.types._optional import optional_defaults
 from multicast_harness.plan.types.by_protocol import ByProtocol
 from multicast_harness.plan.types.model import Action, ExpectTables, HostQuerier, Plan, PlanHost, PlanSwitch
 
@@ -18,6 +19,9 @@ from multicast_harness.plan.types.model import Action, ExpectTables, HostQuerier
 def to_keys(part: Any) -> dict[str, Any]:
     """Return the fields of a plan dataclass under their serialised keys."""
     found = {name: getattr(part, name) for name in _names(part.__class__)}
+    for name, default in optional_defaults(part.__class__):
+        if found[name] == default:
+            del found[name]
     match part:
         case PlanSwitch():
             found |= _two_keys(part.behaviour, "behaviour", "mld")

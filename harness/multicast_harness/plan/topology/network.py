@@ -11,6 +11,9 @@ from dataclasses import dataclass, replace
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.device_names import chassis_of
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.settings._port_filters import apply_port_filters
+from multicast_harness.plan.settings._shared_querier import apply_shared_queriers
+from multicast_harness.plan.settings._switch_entry import SwitchEntry
 from multicast_harness.plan.settings.behaviour import (
     SwitchConfiguration,
     apply_settings,
@@ -108,8 +111,14 @@ def plan_network(
             begins = begins.in_subnet(network.subnet.prefixlen)
             configured[device.name] = ByProtocol({Dialect.IGMP: begins})
             planned.append(_switch(device, profile, written, configured[device.name], ports))
+    entries = {
+        chassis_of(device.name): SwitchEntry(written=written, loc=device.loc)
+        for device, written in devices.switches
+    }
+    _reject_port_level_keys(entries, devices, mistakes)
+    refined = apply_port_filters(apply_shared_queriers(tuple(planned), entries, mistakes), entries, mistakes)
     return PlannedNetwork(
-        switches=tuple(planned),
+        switches=refined,
         hosts=hosts,
         links=tuple(link for link, _ in links),
         routes=plan_routes(network, hosts, (link for link, _ in links), mistakes),
@@ -122,6 +131,25 @@ def plan_network(
         warnings=(*warnings, *_unplugged(switches, ports_of)),
         complete=len(mistakes) == 0,
     )
+
+
+def _reject_port_level_keys(
+    entries: Mapping[str, SwitchEntry], devices: NumberedDevices, mistakes: ErrorCollector
+) -> None:
+    """Reject the keys that the planner does not evaluate."""
+    locs: list[Loc] = [
+        (*host.loc, "tagged") for host, own in (*devices.nodes, *devices.routers) if own.tagged
+    ]
+    for entry in entries.values():
+        written = entry.written
+        locs += [(*entry.loc, key) for key in {"ports", "mlag_peer", "vlan_aware"} & written.model_fields_set]
+        locs += [(*entry.loc, "bond")] if written.bond and written.vlans else []
+        for number, vlan in (written.vlans or {}).items():
+            locs += [
+                (*entry.loc, "vlans", str(number), key) for key in {"state", "svi"} & vlan.model_fields_set
+            ]
+    for loc in locs:
+        mistakes.add(loc, f'"{loc[-1]}" is not supported here; remove the key')
 
 
 def _aggregates(
@@ -322,6 +350,7 @@ def _switch(
     begins: ByProtocol[SwitchConfiguration],
     ports: tuple[Port, ...],
 ) -> PlanSwitch:
+    shares_querier = device.vlan is not None and (written.vlan_snooping is False or not written.vlan_aware)
     return PlanSwitch(
         name=device.name,
         chassis=chassis_of(device.name),
@@ -336,4 +365,6 @@ def _switch(
         behaviour=begins.each(lambda configured: configured.behaviour),
         querier_ready=begins.each(lambda configured: configured.ready),
         ports=ports,
+        querier_group=chassis_of(device.name) if shares_querier else "",
+        vlan_aware=written.vlan_aware,
     )

@@ -13,6 +13,7 @@ from multicast_harness.net.protocols.host_config import HostConfig
 from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.net.wire.membership import Address
+from multicast_harness.plan.types._optional import optional
 from multicast_harness.plan.types.by_protocol import NEITHER, ByProtocol
 from multicast_harness.plan.types.impairment import Impairment
 from multicast_harness.scenario.profiles import DataPlane
@@ -43,6 +44,18 @@ class Port:
     peer_kind: PeerKind
     mtu: int
     up: bool
+    label: str = optional("")
+    """The name of the port in the switch's configuration, or empty if the scenario does not name it."""
+    line: str = optional("")
+    """The configuration line that declares the port, e.g. ``alder.cfg:20``, or empty if it is unknown."""
+    lines: tuple[tuple[str, str], ...] = optional(())
+    """The configuration lines of the port's other settings, as (scenario key, line) pairs."""
+    tagged: bool = optional(False)
+    """Whether the frames of this broadcast domain leave the port with a VLAN tag."""
+    members: tuple[str, ...] = optional(())
+    """The member ports that are up, if this port is a port-channel."""
+    lacp: str = optional("")
+    """The LACP mode of a port-channel: active, passive, or empty if it is static."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -74,6 +87,10 @@ class PlanSwitch:
     """The querier that a "start querier" step starts. It is set even if no querier runs initially."""
     platform: DataPlane = DataPlane.EMULATED
     ports: tuple[Port, ...]
+    querier_group: str = optional("")
+    """The chassis, if all of its VLANs share one querier state. Its own queries are then untagged."""
+    vlan_aware: bool = optional(True)
+    """Whether the chassis filters VLANs. If not, it passes tags unchanged and VLAN 1 means "untagged"."""
 
     @property
     def is_bond(self) -> bool:

@@ -18,6 +18,8 @@ from typing import TYPE_CHECKING
 from multicast_harness.assumptions import Assumption
 from multicast_harness.errors import Problem
 from multicast_harness.plan.types._conditional import ConditionalAssumption
+from multicast_harness.plan.types._disconnections import Disconnection
+from multicast_harness.plan.types._optional import optional
 from multicast_harness.plan.types.actions import Action, ActionKind, Forgery
 from multicast_harness.plan.types.devices import (
     End,
@@ -131,6 +133,8 @@ class Plan:
     """Input that the plan ignores, guesses or approximates."""
     conditional_assumptions: tuple[ConditionalAssumption, ...] = ()
     """Assumptions that matter only in some runs. Each verdict lists those that it depends on."""
+    disconnections: tuple[Disconnection, ...] = optional(())
+    """The port and VLAN settings that keep a host or a link from carrying a planned VLAN."""
 
     @property
     def name(self) -> str:

@@ -185,11 +185,6 @@ def test_cables_with_a_hash_join_a_bridge_as_one(planned):
             "[[sw1, br2]]",
             "br2 has a bond, so its links to other switches must be member links of that bond",
         ),
-        (
-            "{count: 2, bond",
-            "{vlans: [1], bond",
-            "a bond is not supported on a switch with VLANs; define each member as a separate link instead",
-        ),
     ],
 )
 def test_what_a_bridge_with_a_bond_cannot_have(planned, old, new, message):

@@ -1,0 +1,21 @@
+"""Plan fields that are serialised only if they are used, so that the plans of other files do not change."""
+
+from __future__ import annotations
+
+from dataclasses import field, fields
+from functools import cache
+from typing import Any, TypeVar
+
+_Value = TypeVar("_Value")
+_OPTIONAL = "optional"
+
+
+def optional(default: _Value) -> _Value:
+    """Declare a dataclass field that is left out of JSON while it has its default value."""
+    return field(default=default, metadata={_OPTIONAL: True})
+
+
+@cache
+def optional_defaults(kind: type) -> tuple[tuple[str, Any], ...]:
+    """Return the name and default value of each optional field of a dataclass."""
+    return tuple((item.name, item.default) for item in fields(kind) if _OPTIONAL in item.metadata)
