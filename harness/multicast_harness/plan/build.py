@@ -24,7 +24,7 @@ from multicast_harness.plan.steps.late_start import (
 )
 from multicast_harness.plan.steps.timeline import Timeline
 from multicast_harness.plan.topology.ipv6 import has_ipv6, with_ipv6
-from multicast_harness.plan.topology.network import plan_network
+from multicast_harness.plan.topology.network import plan_network, uses_port_model
 from multicast_harness.plan.topology.vxlans import (
     check_steps,
     memberships,
@@ -61,17 +61,24 @@ def build_all(path: Path) -> tuple[Plan, ...]:
     return tuple(plans)
 
 
-def build(variant: LoadedVariant, *, ipv6: bool = False) -> Plan:
+def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant | None = None) -> Plan:
     """Build the plan for one variant.
 
-    If ``ipv6`` is true, IPv6 is planned even if the variant does not use it. Raises ScenarioError listing all
-    errors.
+    If ``ipv6`` is true, IPv6 is planned even if the variant does not use it. If the variant was derived from
+    ``origin`` by changing its timeline, the plan has the same VLANs as the plan of ``origin``. Raises
+    ScenarioError listing all errors.
     """
     variant = with_vxlans(variant)
     scenario = variant.scenario
     mistakes = ErrorCollector(variant)
     names = read_names(scenario.network, mistakes)
-    network = plan_network(scenario.network, names, mistakes, variant.profiles)
+    model = None
+    if uses_port_model(scenario.network):
+        from multicast_harness.plan.topology._port_model import build_port_model  # noqa: PLC0415  most files have no named ports
+
+        model = build_port_model(variant, names, mistakes, origin or variant)
+        names = model.names
+    network = plan_network(scenario.network, names, mistakes, variant.profiles, model)
     if ipv6 or has_ipv6(scenario):
         network = with_ipv6(network, scenario.network, names, mistakes, variant.profiles)
     moments = TimeResolver(scenario.timeline, mistakes)
@@ -116,6 +123,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False) -> Plan:
         actions=actions,
         expectations=expected,
         quirk=scenario.quirk or "",
+        disconnections=network.wiring.disconnections,
     )
     plan = with_assumptions(plan, variant, names, mistakes.assumptions)
     found = (*network.warnings, *timeline.warnings, *warnings_of(variant, names, plan))

@@ -65,7 +65,7 @@ class LiveScenario:
         """
         try:
             variant = revise_variant(self.variant, early=lambda tree: tree, late=self._apply_steps)
-            return build(variant, ipv6=has_ipv6(self.variant.scenario))
+            return build(variant, ipv6=has_ipv6(self.variant.scenario), origin=self.variant)
         except ScenarioError as error:
             own = {step.where.file for step in self.steps}
             step_problems = [problem for problem in error.problems if problem.file in own]

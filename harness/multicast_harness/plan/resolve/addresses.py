@@ -112,10 +112,14 @@ class AddressPlan:
         reserved = (self.subnet.network_address, self.subnet.broadcast_address)
         return address in self.subnet and address not in reserved
 
+    def is_in_other_subnet(self, address: IPv4Address) -> bool:
+        """Return whether ``address`` is a valid host address outside the subnet."""
+        return address not in self.subnet and _is_host_address(address)
+
     def describe_invalid_address(self, device: str, address: IPv4Address) -> str:
         """Return the error message for an address that is not a valid host address in the subnet."""
         cannot = f"{device} cannot use the address {address}"
-        if address in self.subnet or not _is_host_address(address):
+        if not self.is_in_other_subnet(address):
             return f"{cannot}: it is not a host address in {self.subnet}"
         prefix = min(self.subnet.prefixlen, _TYPICAL_PREFIX)
         there = IPv4Network((address, prefix), strict=False)

@@ -24,8 +24,12 @@ def bond_name(host: str) -> str:
 
 
 def owner_of(device: str) -> str:
-    """Return the node that owns a bond, e.g. n1 for ``n1.bond``. Other names are returned unchanged."""
-    return device.removesuffix(_BOND)
+    """Return the owner of a bond, e.g. n1 for ``n1.bond`` and br for ``br.bond.20``.
+
+    Other names are returned unchanged.
+    """
+    chassis = chassis_of(device)
+    return chassis.removesuffix(_BOND) if chassis.endswith(_BOND) else device
 
 
 def chassis_of(name: str) -> str:

@@ -114,6 +114,8 @@ class Names:
     """The additional interfaces of multihomed nodes, such as n1.eth1."""
     router_interfaces: tuple[str, ...] = ()
     """The additional interfaces of routers. These are also included in ``routers``."""
+    ports: dict[str, frozenset[str]] = field(default_factory=dict)
+    """For each switch with named ports, its ports and neighbours, including those that are not planned."""
 
     @property
     def hosts(self) -> tuple[str, ...]:
@@ -304,7 +306,8 @@ def _check_device_counts(network: Network, mistakes: ErrorCollector) -> None:
     """Raise immediately if there are too many devices to plan, because reading them would take too long."""
     nodes = sum(entry.count or 1 for entry in network.nodes.values())
     devices = (*network.switches.values(), *network.bridges.values())
-    switches = sum((switch.count or 1) * len(switch.vlans or (None,)) for switch in devices)
+    # With named ports, only the VLANs in use count. They are checked once they are known.
+    switches = sum((each.count or 1) * (1 if each.ports else len(each.vlans or (None,))) for each in devices)
     if nodes > MAX_NODES:
         mistakes.add(("network", "nodes"), f"too many nodes: got {nodes}, but the maximum is {MAX_NODES}")
     if switches > MAX_SWITCHES:

@@ -7,9 +7,10 @@ memberships ``resend_igmp`` times, immediately and then every 200 ms. This modul
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import product
 
+from multicast_harness.plan.resolve.device_names import chassis_of
 from multicast_harness.plan.topology.bonds import PlannedBond
 from multicast_harness.plan.types.model import Action, ActionKind, End, PlanHost
 
@@ -19,41 +20,47 @@ _LINKS = {ActionKind.LINK_DOWN: False, ActionKind.LINK_UP: True}
 
 
 def bond_actions(
-    bonds: Iterable[PlannedBond], hosts: Sequence[PlanHost], actions: Sequence[Action]
+    bonds: Iterable[PlannedBond],
+    hosts: Sequence[PlanHost],
+    actions: Sequence[Action],
+    labels: Mapping[End, str] | None = None,
 ) -> Iterator[Action]:
     """Yield the actions that bonds take in response to ``actions``.
 
-    If a bond belongs to a bridge, the nodes on that bridge resend their reports.
+    If a bond belongs to a bridge, the nodes on that bridge resend their reports. ``labels`` holds the
+    configured names of switch ports.
     """
     links = sorted((action for action in actions if action.kind in _LINKS), key=lambda action: action.at_s)
     if links:
         for bond in bonds:
-            above = (host.name for host in hosts if bond.stem is not None and host.switch == bond.host)
-            yield from _actions_for(bond, tuple(above) or (bond.host,), links)
+            above = tuple(host.name for host in hosts if host.switch == bond.host)
+            yield from _actions_for(bond, (bond.host,) if bond.stem is None else above, links, labels or {})
 
 
-def _actions_for(bond: PlannedBond, nodes: Sequence[str], actions: Iterable[Action]) -> Iterator[Action]:
-    """Yield the actions of one bond.
+def _actions_for(
+    bond: PlannedBond, nodes: Sequence[str], actions: Iterable[Action], labels: Mapping[End, str]
+) -> Iterator[Action]:
+    """Yield the actions of one bond, or of one VLAN of a bond. All VLANs use the same active link.
 
     Each link change is detected ``miimon`` later, by which time other links may have changed too.
     """
-    written, name = bond.written, bond.device.name
-    cables = {End(device=name, port=interface): interface for interface in written.interfaces}
+    written = bond.written
     changes = [
-        (action.at_s, _LINKS[action.kind], cables[end], action.line)
+        (action.at_s, _LINKS[action.kind], end.port, action.line)
         for action in actions
         for end in action.ends
-        if end in cables
+        if end.port in written.interfaces and chassis_of(end.device) == bond.device.chassis
     ]
-    plugged = {link.a[1]: link.up for link in bond.links}
-    carries = written.first if plugged[written.first] else None
+    plugged = {interface: interface not in bond.down for interface in written.interfaces}
+    plugged |= {link.a[1]: link.up for link in bond.links}
+    carries = _next_active_link(bond, plugged, None)
     for at_s, _, _, line in changes if written.miimon else ():
         looks_s = round(at_s + written.miimon, 9)
         up = dict(plugged)
         up.update({interface: is_up for moment_s, is_up, interface, _ in changes if moment_s <= looks_s})
         before, carries = carries, _next_active_link(bond, up, carries)
         if carries != before:
-            yield _failover_action(bond, before, carries, looks_s, line)
+            yield _failover_action(bond, before, carries, looks_s, line, labels)
             if carries is not None:
                 yield from _reports(bond, nodes, looks_s, line)
 
@@ -66,22 +73,30 @@ def _next_active_link(bond: PlannedBond, up: dict[str, bool], carries: str | Non
 
 
 def _failover_action(
-    bond: PlannedBond, before: str | None, carries: str | None, at_s: float, line: int
+    bond: PlannedBond,
+    before: str | None,
+    carries: str | None,
+    at_s: float,
+    line: int,
+    labels: Mapping[End, str],
 ) -> Action:
     name = bond.device.name
+    link = next((link for link in bond.links if link.a[1] == carries), None)
     if carries is None:
         text = f"all member links of {name} are down"
+    elif link is None:
+        text = f"{name} fails over to {carries}, whose switch port does not carry the VLAN"
     else:
-        link = next(link for link in bond.links if link.a[1] == carries)
+        port = labels.get(End(device=link.b[0], port=link.b[1]), link.b[1])
         instead = "" if before is None else f", replacing {before}"
-        text = f"{name} fails over: {carries} (to {link.b[0]}:{link.b[1]}) is now active{instead}"
+        text = f"{name} fails over: {carries} (to {link.b[0]}:{port}) is now active{instead}"
     return Action(
         at_s=at_s,
         kind=ActionKind.CHANGE_OVER,
         text=text,
         line=line,
         target=name,
-        ends=() if carries is None else (End(device=name, port=carries),),
+        ends=() if link is None else (End(device=name, port=link.a[1]),),
     )
 
 

@@ -43,6 +43,7 @@ class LinkSteps:
         self._cables = (*host_cables(network.hosts, network.bonds), *map(link_cable, network.links))
         self._aggregates = Aggregates(network.aggregates)
         self._impairments = Impairments(network.impaired, self._aggregates)
+        self._labels = network.labels()
         self._now_s = 0.0
         self._loops: set[tuple[Loc, tuple[str, ...]]] = set()
         self._up = {(link.a, link.b): link.up for link in network.links}
@@ -114,7 +115,7 @@ class LinkSteps:
             return None
         member = self._member(names)
         cable = "" if member is None else member.cable
-        words = describe_link(lanes) if member is None else member.name
+        words = describe_link(lanes, self._labels) if member is None else member.name
         if not self._impairments.impaired(_ends(lanes), cable):
             self._mistakes.add(
                 loc, f"there is nothing to repair: the link {words} has no impairment at that time"
@@ -139,13 +140,19 @@ class LinkSteps:
         for lane in lanes:
             self._switch_link(lane, loc, up=up)
         kind = ActionKind.LINK_UP if up else ActionKind.LINK_DOWN
-        text = f"link {describe_link(lanes)} {'up' if up else 'down'}"
-        return Change(kind=kind, text=text, ends=_ends(lanes))
+        text = f"link {describe_link(lanes, self._labels)} {'up' if up else 'down'}"
+        active = [lane for lane in lanes if lane[0] not in self._network.wiring.inactive_ends]
+        return Change(
+            kind=kind, text=text if active else f"{text} (the port is inactive)", ends=_ends(active)
+        )
 
     def _link_of_bond(self, member: Member, loc: Loc, *, up: bool) -> Change | None:
         """Bring one member link of an aggregate up or down. The switch port stays up."""
         if not up and self._aggregates.is_last(member):
+            first = member.aggregate.ends[0]
             host = member.aggregate.host
+            if ":" in host:
+                host = f"{chassis_of(first.device)}:{self._labels.get(first, first.port)}"
             self._mistakes.add(
                 loc,
                 f"this step would take down the last member link of {host}; to take down the whole bond, "
@@ -164,9 +171,9 @@ class LinkSteps:
         One name is enough if it is a host or a port. For a trunk, the result has one link per VLAN, or only
         the link in the named VLAN (sw1.20).
         """
-        members = {name: self._aggregates.member(name) for name in names}
-        names = tuple(name if member is None else _end_of(member) for name, member in members.items())
-        bonds = (bond.device.name for bond in self._network.bonds)
+        written = tuple(dict.fromkeys(names))
+        names = tuple(map(self._planned_name, written))
+        bonds = (name for bond in self._network.bonds for name in (bond.device.name, bond.device.chassis))
         devices = (*self._names.switches, *self._names.domains, *self._names.hosts, *bonds)
         unknown_names = [name for name in names if name.partition(":")[0] not in devices]
         for name in unknown_names:
@@ -186,15 +193,29 @@ class LinkSteps:
         found = [lane for lane in self._oriented() if all(map(_is_end, names, lane))]
         if not found and self._network.complete:
             problem = "are not connected to each other" if len(names) == 2 else "is not a connected port"
-            self._mistakes.add(loc, f"{' and '.join(names)} {problem}")
-        cables = dict.fromkeys(physical(lane) for lane in found)
+            if any(chassis_of(name.partition(":")[0]) in self._names.ports for name in names):
+                problem += " in any VLAN that works"
+            self._mistakes.add(loc, f"{' and '.join(written)} {problem}")
+        cables = {physical(lane)[0]: self._labels.get(lane[0], lane[0].port) for lane in found}
         if len(cables) > 1:
-            ports = ", ".join(f"{here.device}:{here.port}" for here, _ in cables)
+            ports = ", ".join(f"{here.device}:{port}" for here, port in cables.items())
             are = "is" if len(names) == 1 else "are"
             self._mistakes.add(
                 loc, f"{' and '.join(names)} {are} connected by several links; specify a port ({ports})"
             )
         return tuple(found) if len(cables) == 1 else ()
+
+    def _planned_name(self, name: str) -> str:
+        """Translate the name of a named port or of a member link to the name of its planned port."""
+        device, _, port = name.partition(":")
+        chassis = chassis_of(device)
+        planned = self._network.wiring.port_names.get(f"{chassis}:{port}")
+        if planned is not None:
+            return planned.replace(chassis, device, 1) if planned.startswith(f"{chassis}:") else planned
+        if port in self._names.ports.get(chassis, ()):
+            return f"{device}:"  # a port without a link, whose name may look like a planned name
+        member = self._aggregates.member(name)
+        return name if member is None else _end_of(member)
 
     def _oriented(self) -> tuple[Cable, ...]:
         return (*self._cables, *((b, a) for a, b in self._cables))

@@ -60,7 +60,10 @@ def starting_steps(
         loc = places[host.name]
         if at_s > LINK_FIRST_S:
             bond = bonds.get(host.name)
-            for cable in (host.name,) if bond is None else bond.cables:
+            cables = [host.name] if host.up else []
+            if bond is not None:  # a port that is shut down stays down
+                cables = [name for name, link in zip(bond.cables, bond.links, strict=True) if link.up]
+            for cable in cables:
                 yield at_s - LINK_FIRST_S, loc, _step(at_s - LINK_FIRST_S, link_up=(cable,))
         for node, stream in joined:
             if node == host.name:

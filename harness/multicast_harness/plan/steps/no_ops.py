@@ -62,7 +62,12 @@ class NoOpDetector:
         found = tuple(lanes)
         if all(self._plugged.get(frozenset(lane)) is up for lane in found):
             self._found.append(
-                (loc, _no_effect_message(f"the link {describe_link(found)}", "up" if up else "down"))
+                (
+                    loc,
+                    _no_effect_message(
+                        f"the link {describe_link(found, self._network.labels())}", "up" if up else "down"
+                    ),
+                )
             )
         self._plugged.update((frozenset(lane), up) for lane in found)
 

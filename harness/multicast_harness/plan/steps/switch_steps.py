@@ -7,6 +7,7 @@ applies from then on.
 from __future__ import annotations
 
 from multicast_harness.net.protocols.dialect import Dialect
+from multicast_harness.plan.resolve.device_names import chassis_of
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.settings.behaviour import (
     NamedPorts,
@@ -20,7 +21,7 @@ from multicast_harness.plan.steps.changes import Change
 from multicast_harness.plan.steps.no_ops import NoOpDetector
 from multicast_harness.plan.topology.ipv6 import resolve_mld_settings
 from multicast_harness.plan.topology.network import PlannedNetwork
-from multicast_harness.plan.topology.port_names import ports_named_in
+from multicast_harness.plan.topology.port_names import ports_named_in, with_labels
 from multicast_harness.plan.topology.vlans import domains
 from multicast_harness.plan.types.by_protocol import NEITHER
 from multicast_harness.plan.types.model import ActionKind, PlanSwitch
@@ -118,6 +119,7 @@ class SwitchSteps:
             self._mistakes,
             several=self._names.several,
             complete=self._network.complete,
+            declared=self._names.ports.get(chassis_of(name), ()),
         )
         changes = (self._set_one(switch, switches, settings, named, loc) for switch in switches)
         return tuple(change for change in changes if change is not None)
@@ -150,7 +152,7 @@ class SwitchSteps:
             return None
         return Change(
             kind=ActionKind.CONFIGURE,
-            text=f"{name}: {description}",
+            text=f"{name}: {with_labels(description, switch.ports)}",
             target=name,
             configured=self._configured[name],
         )

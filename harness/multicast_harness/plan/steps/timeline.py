@@ -50,7 +50,11 @@ class Timeline:
         self._moments = moments
         self._mistakes = mistakes
         self._members = {(name, stream.number) for stream in streams.multicast for name in stream.receivers}
-        self._tree = None if network.tree is None else TreeActions(names.domains, network.links, network.tree)
+        self._tree = (
+            None
+            if network.tree is None
+            else TreeActions(names.domains, network.links, network.tree, network.labels())
+        )
         self._idle = NoOpDetector(network)
         self._switches = SwitchSteps(names, network, self._idle, mistakes)
         self._cables = LinkSteps(names, network, self._idle, mistakes)
@@ -101,7 +105,9 @@ class Timeline:
         if self._tree is not None:
             actions.extend(self._tree.until())
         actions.extend(self._aggregate_actions(math.inf, variant))
-        actions.extend(bond_actions(self._network.bonds, self._network.hosts, tuple(actions)))
+        actions.extend(
+            bond_actions(self._network.bonds, self._network.hosts, tuple(actions), self._network.labels())
+        )
         in_time = (action for action in actions if end_s is None or action.at_s <= end_s)
         return tuple(sorted(in_time, key=lambda action: action.at_s))
 

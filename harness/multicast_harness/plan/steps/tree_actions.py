@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from multicast_harness.plan.topology.links import describe_link, link_cable
@@ -31,7 +31,14 @@ class LinkChangeResult:
 class TreeActions:
     """Tracks the spanning tree along a timeline. Calls must be made in chronological order."""
 
-    def __init__(self, switches: Sequence[str], links: Sequence[PlanLink], settings: TreeSettings) -> None:
+    def __init__(
+        self,
+        switches: Sequence[str],
+        links: Sequence[PlanLink],
+        settings: TreeSettings,
+        labels: Mapping[End, str] | None = None,
+    ) -> None:
+        self._labels = labels
         joined = [(link.a[0], link.b[0]) for link in links]
         plugged = [number for number, link in enumerate(links) if link.up or link.blocked]
         self._tree = SpanningTree(switches, joined, plugged, settings)
@@ -82,7 +89,7 @@ class TreeActions:
         cable = self._cables[change.link]
         kind = ActionKind.LINK_UP if change.forwards else ActionKind.LINK_DOWN
         text = (
-            f"{SPANNING_TREE_PREFIX}{describe_link((cable,))} "
+            f"{SPANNING_TREE_PREFIX}{describe_link((cable,), self._labels)} "
             f"{'starts forwarding' if change.forwards else 'is blocked'}"
         )
         yield Action(at_s=change.at_s, kind=kind, text=text, line=change.line, ends=cable)

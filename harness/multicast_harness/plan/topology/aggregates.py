@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from multicast_harness.net.protocols.link_aggregation import FAST_TIMEOUT_S, SLOW_TIMEOUT_S, WAIT_WHILE_S
 from multicast_harness.plan.resolve.names import Loc
@@ -22,11 +23,16 @@ LACP_TIMEOUTS_S = {LacpRate.FAST: FAST_TIMEOUT_S, LacpRate.SLOW: SLOW_TIMEOUT_S}
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Aggregate:
-    """The bond of ``host``, modelled as a single link between ``ends`` (the host's end first)."""
+    """The bond of ``host``, modelled as a single link between ``ends`` (the host's end first).
+
+    A trunk has two ends per VLAN. ``member_names`` holds the references that select each member link, if they
+    are not just ``host:eno1`` and so on.
+    """
 
     host: str
     written: Bond
-    ends: tuple[End, End]
+    ends: tuple[End, ...]
+    member_names: tuple[tuple[str, ...], ...] = ()
 
 
 def describe_bond(bond: Bond) -> str:
@@ -46,7 +52,15 @@ class Member:
     @property
     def name(self) -> str:
         """The name of the member link, e.g. ``n1:eno2``."""
-        return f"{self.aggregate.host}:{self.cable}"
+        return self.names[0]
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """All references that select the member link."""
+        aggregate = self.aggregate
+        if not aggregate.member_names:
+            return (f"{aggregate.host}:{self.cable}",)
+        return aggregate.member_names[aggregate.written.interfaces.index(self.cable)]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -81,11 +95,16 @@ class Aggregates:
 
     def member(self, name: str) -> Member | None:
         """Look up a member link by a name such as ``n1:eno2``. Return None if no aggregate has it."""
-        host, _, interface = name.partition(":")
-        found = self._found.get(host)
-        if found is None or interface not in found.written.interfaces:
-            return None
-        return Member(aggregate=found, cable=interface)
+        return self._members.get(name)
+
+    @cached_property
+    def _members(self) -> dict[str, Member]:
+        members = (
+            Member(aggregate=aggregate, cable=interface)
+            for aggregate in self._found.values()
+            for interface in aggregate.written.interfaces
+        )
+        return {name: member for member in members for name in member.names}
 
     def share(self, end: End, cable: str) -> OneCable | None:
         """Return the share of the frames leaving ``end`` that a member link carries.
@@ -163,5 +182,8 @@ class Aggregates:
         ]
         does = "rejoins the bond" if carries else "is removed from the bond"
         yield MemberTransition(
-            at_s=due_s, aggregate=aggregate, text=f"{aggregate.host}:{cable} {does}: {why}", loc=loc
+            at_s=due_s,
+            aggregate=aggregate,
+            text=f"{Member(aggregate=aggregate, cable=cable).name} {does}: {why}",
+            loc=loc,
         )

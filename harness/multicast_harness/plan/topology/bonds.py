@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from multicast_harness.plan.resolve import addresses
-from multicast_harness.plan.resolve.device_names import bond_name, chassis_of
+from multicast_harness.plan.resolve.device_names import bond_name, chassis_of, domain_name
 from multicast_harness.plan.resolve.names import ErrorCollector, Names
 from multicast_harness.plan.topology.cables import PortRequest, read_end
 from multicast_harness.plan.topology.numbering import Device
@@ -32,7 +32,9 @@ _BRIDGE_NUMBER_OFFSET = 5_000_000
 class PlannedBond:
     """The bond of ``host`` as a device, with its member links in file order.
 
-    If ``host`` is a bridge, ``stem`` is the link between the bridge and its bond.
+    If ``host`` is a bridge, ``stem`` is the link between the bridge and its bond. A bridge with VLANs has one
+    device per VLAN (br.bond.20), with only the member links that carry that VLAN. ``down`` names the member
+    links whose switch port is shut down.
     """
 
     host: str
@@ -40,6 +42,7 @@ class PlannedBond:
     device: PlanSwitch
     links: tuple[PlanLink, ...]
     stem: PlanLink | None = None
+    down: frozenset[str] = frozenset()
 
     @property
     def all_links(self) -> tuple[PlanLink, ...]:
@@ -110,10 +113,13 @@ def planned_bond(
     For a bridge, ``places`` also maps the bond's name to the bridge port that leads to the bond. Return None
     if there is no bond, if the bond is a single switch port, or after an error.
     """
-    name = bond_name(device.name)
-    if bond is None or bond.is_aggregate or f"{name}:{bond.interfaces[0]}" not in places:
+    if bond is None or bond.is_aggregate:
         return None
-    ends = [(interface, places[f"{name}:{interface}"]) for interface in bond.interfaces]
+    owner = device.name if device.vlan is None else chassis_of(device.name)
+    name = domain_name(bond_name(owner), device.vlan)
+    ends = [(each, places[f"{name}:{each}"]) for each in bond.interfaces if f"{name}:{each}" in places]
+    if not ends:
+        return None
     stem = places.get(name)
     number = device.number if stem is None else _BRIDGE_NUMBER_OFFSET + device.number
     device = replace(device, number=number)
@@ -128,12 +134,12 @@ def planned_bond(
         written=bond,
         device=PlanSwitch(
             name=name,
-            chassis=name,
-            vlan=None,
+            chassis=bond_name(owner),
+            vlan=device.vlan,
             profile="",
-            title=_title(device.name, bond),
+            title=_title(owner, bond),
             data_plane=DataPlane.EMULATED,
-            mac=addresses.bond_mac(device.number, len(ports)),
+            mac=addresses.bond_mac(device.number, len(bond.interfaces) + 1),
             address=device.address,
             mtu=device.mtu,
             behaviour=NEITHER,

@@ -74,6 +74,17 @@ def read_end(text: str, names: Names, loc: Loc, mistakes: ErrorCollector) -> tup
     return ()
 
 
+def check_single_attachment(name: str, entry: written.Nodes, loc: Loc, mistakes: ErrorCollector) -> None:
+    """Report a single node whose only interface lists several switches."""
+    if entry.count is None and len(set(entry.on)) > 1:
+        message = (
+            f'{name} has only one interface but lists several switches; set "count: {len(entry.on)}" for one '
+            f'host per switch, or use "nics: {{eth0: {{on: {entry.on[0]}}}, ...}}" for one interface per '
+            "switch"
+        )
+        mistakes.add((*loc, "on"), message, certain=True)
+
+
 def number_ports(requests: tuple[PortRequest, ...], mistakes: ErrorCollector) -> tuple[int, ...]:
     """Assign each request the port number it specifies, or else the lowest free number on its switch."""
     holders: dict[tuple[str, int], PortRequest] = {}
@@ -108,7 +119,7 @@ def read_links(links: written.Links, names: Names, mistakes: ErrorCollector) -> 
     if isinstance(links, written.Layout):
         made = (
             ((a, b), resolve_vlan_links((a, b), None, None, names, loc, mistakes))
-            for a, b in _laid_out(links, names)
+            for a, b in laid_out(links, names)
         )
         return tuple(
             Link(a=(a, None), b=(b, None), lanes=carried, mtu=None, up=True, loc=loc)
@@ -123,7 +134,7 @@ def read_links(links: written.Links, names: Names, mistakes: ErrorCollector) -> 
     return tuple(found)
 
 
-def _laid_out(layout: written.Layout, names: Names) -> Iterator[tuple[str, str]]:
+def laid_out(layout: written.Layout, names: Names) -> Iterator[tuple[str, str]]:
     """Yield the pairs of switches that a layout connects, with the upstream switch first."""
     first, others = names.switches[:1], names.switches[1:]
     match layout:

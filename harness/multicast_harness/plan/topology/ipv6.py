@@ -29,7 +29,7 @@ from multicast_harness.scenario.model import Scenario
 from multicast_harness.scenario.network import Network, Nodes, Router
 from multicast_harness.scenario.profiles import Profile, is_file, load
 from multicast_harness.scenario.queriers import MldQuerier
-from multicast_harness.scenario.switches import MldSettings, Switch, SwitchSettings
+from multicast_harness.scenario.switches import MldSettings, Switch, SwitchSettings, Vlan
 from multicast_harness.scenario.timeline import Step
 from multicast_harness.scenario.traffic import version_of
 
@@ -224,6 +224,9 @@ def _switches(
     own: Mapping[str, Profile],
 ) -> Iterable[tuple[str, SwitchConfiguration]]:
     layers = _settings(network, names)
+    by_chassis: dict[str, list[PlanSwitch]] = {}
+    for switch in planned.switches:
+        by_chassis.setdefault(switch.chassis, []).append(switch)
     for switch in planned.switches:
         profile = own[switch.profile] if is_file(switch.profile) else load(switch.profile)
         written = layers.get(switch.name, ())
@@ -235,7 +238,9 @@ def _switches(
             root=planned.tree is not None and planned.tree.starts_at(switch.name),
             source_filtering=filtering[-1] if filtering else None,
         )
-        chassis = tuple(other for other in planned.switches if other.chassis == switch.chassis)
+        chassis = tuple(by_chassis[switch.chassis])
+        if configured is not None and any(isinstance(own, Vlan) and own.svi == "down" for own, _ in written):
+            configured = replace(configured, ready=replace(configured.ready, address=Dialect.MLD.unspecified))
         for settings, loc in written:
             if configured is not None and settings.mld is not None:
                 among = (switch,) if loc[-2] == "vlans" else chassis
@@ -288,6 +293,7 @@ def resolve_mld_settings(
         mistakes,
         several=names.several,
         complete=complete,
+        declared=names.ports.get(switch.chassis, ()),
     )
     try:
         own = named.among({port.name for port in switch.ports})

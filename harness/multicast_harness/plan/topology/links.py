@@ -6,7 +6,7 @@ complete state of the ends it changes, so backends do not need to keep any histo
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness.plan.resolve.device_names import chassis_of, interface_name, owner_of
@@ -63,10 +63,15 @@ def physical(lane: Cable) -> Cable:
     return here, there
 
 
-def describe_link(lanes: Sequence[Cable]) -> str:
-    """Describe a link, e.g. ``n1 - sw1:p1``. A trunk with several VLANs is described by its chassis."""
+def describe_link(lanes: Sequence[Cable], labels: Mapping[End, str] | None = None) -> str:
+    """Describe a link, e.g. ``n1 - sw1:p1``. A trunk with several VLANs is described by its chassis.
+
+    ``labels`` holds the configured names of ports, which replace the planned names.
+    """
     cable = lanes[0] if len(lanes) == 1 else physical(lanes[0])
-    return " - ".join(end.device if end.port == "eth0" else f"{end.device}:{end.port}" for end in cable)
+    ports = [(labels or {}).get(end, end.port) for end in lanes[0]]
+    ends = zip(cable, ports, strict=True)
+    return " - ".join(end.device if end.port == "eth0" else f"{end.device}:{port}" for end, port in ends)
 
 
 # --- initial impairments ------------------------------------------------------------------------------------
@@ -89,9 +94,10 @@ def impaired_at_start(
             found.add(cables, impair, (*loc, "impair"))
     if isinstance(network.links, tuple):
         for index, link in enumerate(network.links):
-            loc = ("network", "links", index)
-            cables = [link_cable(planned) for planned, planned_loc in links if planned_loc == loc]
-            found.add(cables, link.impair if isinstance(link, Link) else (), (*loc, "impair"))
+            if isinstance(link, Link) and link.impair:
+                loc = ("network", "links", index)
+                cables = [link_cable(planned) for planned, planned_loc in links if planned_loc == loc]
+                found.add(cables, link.impair, (*loc, "impair"))
     return found.ends()
 
 

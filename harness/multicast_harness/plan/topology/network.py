@@ -6,7 +6,8 @@ Devices with errors are omitted so that the others can still be validated.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
 
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.device_names import chassis_of
@@ -15,6 +16,8 @@ from multicast_harness.plan.settings._port_filters import apply_port_filters
 from multicast_harness.plan.settings._shared_querier import apply_shared_queriers
 from multicast_harness.plan.settings._switch_entry import SwitchEntry
 from multicast_harness.plan.settings.behaviour import (
+    NO_ADDRESS,
+    NamedPorts,
     SwitchConfiguration,
     apply_settings,
     factory_defaults,
@@ -28,12 +31,13 @@ from multicast_harness.plan.topology.bonds import PlannedBond
 from multicast_harness.plan.topology.links import host_cable, impaired_at_start, link_cable
 from multicast_harness.plan.topology.numbering import Device, NumberedDevices, number_devices
 from multicast_harness.plan.topology.port_names import ports_named_in
-from multicast_harness.plan.topology.ports import Place, assign_ports, ports_of_switches
+from multicast_harness.plan.topology.ports import Place, Wiring, assign_ports, ports_of_switches
 from multicast_harness.plan.topology.routers import plan_routes
 from multicast_harness.plan.topology.spanning_tree import TreeSettings, tree
-from multicast_harness.plan.topology.vlans import settings_of
+from multicast_harness.plan.topology.vlans import is_svi_down, settings_of
 from multicast_harness.plan.types.by_protocol import ByProtocol
 from multicast_harness.plan.types.model import (
+    End,
     FirewallCommand,
     HostQuerier,
     ImpairedEnd,
@@ -45,10 +49,13 @@ from multicast_harness.plan.types.model import (
 )
 from multicast_harness.plan.types.routing import PlanRoute
 from multicast_harness.scenario.links import SpanningTree as WrittenTree
-from multicast_harness.scenario.network import Network, Nodes, Router
+from multicast_harness.scenario.network import Network, Nodes, Plugged, Router
 from multicast_harness.scenario.profiles import DataPlane, Profile, is_file, load
 from multicast_harness.scenario.queriers import Querier
-from multicast_harness.scenario.switches import Switch
+from multicast_harness.scenario.switches import Switch, SwitchSettings
+
+if TYPE_CHECKING:
+    from multicast_harness.plan.topology._port_model import PortModel
 
 _STRICT = 1
 """The rp_filter value for strict mode (RFC 3704 section 2.2)."""
@@ -76,46 +83,56 @@ class PlannedNetwork:
     configured: dict[str, ByProtocol[SwitchConfiguration]]
     warnings: tuple[PlanWarning, ...]
     complete: bool
+    wiring: Wiring = field(default_factory=Wiring)
+    """The port names and faults of a network with a port-level model."""
+
+    def labels(self) -> dict[End, str]:
+        """Return the configured name of each named port."""
+        named = ((place, fields["label"]) for place, fields in self.wiring.port_fields.items())
+        return {End(device=device, port=port): label for (device, port), label in named if label}
 
 
 def plan_network(
-    network: Network, names: Names, mistakes: ErrorCollector, own: Mapping[str, Profile]
+    network: Network,
+    names: Names,
+    mistakes: ErrorCollector,
+    own: Mapping[str, Profile],
+    model: PortModel | None = None,
 ) -> PlannedNetwork:
     """Resolve a network, collecting errors and omitting the devices that have them.
 
     ``own`` holds the user's custom profiles, keyed by the value that refers to them in the scenario.
+    ``model`` is required if :func:`uses_port_model` is true, and ``names`` must then be its names.
     """
     devices = number_devices(network, names, mistakes)
-    places, links, bonds = assign_ports(network, names, devices, mistakes)
+    wiring = _wire(network, names, devices, mistakes, model)
+    bonds = tuple(wiring.bonds)
     firewalls, warnings = _firewalls(network, mistakes)
-    hosts = _hosts(network, devices, places, firewalls, mistakes)
+    hosts = _hosts(network, devices, wiring.places, firewalls, mistakes)
+    if wiring.down_hosts:
+        hosts = tuple(replace(host, up=False) if host.name in wiring.down_hosts else host for host in hosts)
     settings = _tree(network, names, mistakes)
     switches = tuple(device for device, _ in devices.switches)
-    links = _blocked(tuple(switch.name for switch in switches), links, settings)
+    links = _blocked(tuple(switch.name for switch in switches), tuple(wiring.links), settings)
     planned: list[PlanSwitch] = []
     configured: dict[str, ByProtocol[SwitchConfiguration]] = {}
-    ports_of = ports_of_switches(devices, hosts, links, bonds)
+    ports_of = _ports(devices, hosts, links, wiring)
+    resolver = _PortResolver(ports_of, names, mistakes)
     for device, written in devices.switches:
-        ports = ports_of[device.name]
-        chassis = tuple(port for name in names.domains_of(chassis_of(device.name)) for port in ports_of[name])
         profile = _profile(device, written.profile, own, mistakes)
-        begins = (
-            None
-            if profile is None
-            else _configured(
-                replace(device, root=settings is not None and settings.starts_at(device.name)),
-                *(profile, written, ports, chassis, mistakes, names),
-            )
-        )
-        if profile is not None and begins is not None:
+        if profile is None:
+            continue
+        root = settings is not None and settings.starts_at(device.name)
+        begins = _configured(replace(device, root=root), profile, written, resolver, mistakes)
+        if begins is not None:
             begins = begins.in_subnet(network.subnet.prefixlen)
             configured[device.name] = ByProtocol({Dialect.IGMP: begins})
-            planned.append(_switch(device, profile, written, configured[device.name], ports))
+            planned.append(_switch(device, profile, written, configured[device.name], ports_of[device.name]))
     entries = {
-        chassis_of(device.name): SwitchEntry(written=written, loc=device.loc)
+        name: SwitchEntry(written=written, loc=device.loc, access_vlans=wiring.access_vlans.get(name, {}))
         for device, written in devices.switches
+        for name in (chassis_of(device.name),)
     }
-    _reject_port_level_keys(entries, devices, mistakes)
     refined = apply_port_filters(apply_shared_queriers(tuple(planned), entries, mistakes), entries, mistakes)
     return PlannedNetwork(
         switches=refined,
@@ -124,32 +141,67 @@ def plan_network(
         routes=plan_routes(network, hosts, (link for link, _ in links), mistakes),
         link_locs=tuple(loc for _, loc in links),
         bonds=bonds,
-        aggregates=tuple(_aggregates(devices, hosts, links)),
+        aggregates=tuple(_aggregates(devices, hosts, links) if model is None else wiring.aggregates),
         impaired=impaired_at_start(network, names, hosts, links, bonds, mistakes),
         tree=settings,
         configured=configured,
-        warnings=(*warnings, *_unplugged(switches, ports_of)),
+        warnings=(*warnings, *_unplugged(switches, ports_of, wiring)),
         complete=len(mistakes) == 0,
+        wiring=wiring,
     )
 
 
-def _reject_port_level_keys(
-    entries: Mapping[str, SwitchEntry], devices: NumberedDevices, mistakes: ErrorCollector
-) -> None:
-    """Reject the keys that the planner does not evaluate."""
-    locs: list[Loc] = [
-        (*host.loc, "tagged") for host, own in (*devices.nodes, *devices.routers) if own.tagged
+def uses_port_model(network: Network) -> bool:
+    """Return whether a network has named ports, tags or VLAN states, from which its domains are derived."""
+    for switch in (*network.switches.values(), *network.bridges.values()):
+        vlans = (switch.vlans or {}).values()
+        if switch.ports or switch.mlag_peer or not switch.vlan_aware:
+            return True
+        if vlans and (switch.bond or switch.vlan_snooping is False):
+            return True
+        if any(vlan.state != "active" or vlan.svi != "up" or vlan.private for vlan in vlans):
+            return True
+    hosts: list[Nodes | Router] = [*network.nodes.values(), *network.routers.values()]
+    interfaces: list[Plugged | Router] = [
+        *hosts,
+        *(nic for host in hosts for nic in (host.nics or {}).values()),
     ]
-    for entry in entries.values():
-        written = entry.written
-        locs += [(*entry.loc, key) for key in {"ports", "mlag_peer", "vlan_aware"} & written.model_fields_set]
-        locs += [(*entry.loc, "bond")] if written.bond and written.vlans else []
-        for number, vlan in (written.vlans or {}).items():
-            locs += [
-                (*entry.loc, "vlans", str(number), key) for key in {"state", "svi"} & vlan.model_fields_set
-            ]
-    for loc in locs:
-        mistakes.add(loc, f'"{loc[-1]}" is not supported here; remove the key')
+    bonds = [
+        getattr(each, "bond", None)
+        for each in (*interfaces, *network.switches.values(), *network.bridges.values())
+    ]
+    return any(each.tagged for each in interfaces) or any(bond.port for bond in bonds if bond is not None)
+
+
+def _wire(
+    network: Network,
+    names: Names,
+    devices: NumberedDevices,
+    mistakes: ErrorCollector,
+    model: PortModel | None,
+) -> Wiring:
+    if model is None:
+        places, links, bonds = assign_ports(network, names, devices, mistakes)
+        return Wiring(places=places, links=list(links), bonds=list(bonds))
+    from multicast_harness.plan.topology._port_wiring import wire_ports  # noqa: PLC0415  most files have no named ports
+
+    return wire_ports(model, devices, network.mtu, mistakes)
+
+
+def _ports(
+    devices: NumberedDevices,
+    hosts: tuple[PlanHost, ...],
+    links: tuple[tuple[PlanLink, Loc], ...],
+    wiring: Wiring,
+) -> dict[str, tuple[Port, ...]]:
+    """Return the connected ports of each broadcast domain, with the settings of named ports."""
+    found = ports_of_switches(devices, hosts, links, tuple(wiring.bonds))
+    if not wiring.port_fields:
+        return found
+    return {
+        name: tuple(replace(port, **wiring.port_fields[name, port.name]) for port in ports)
+        for name, ports in found.items()
+    }
 
 
 def _aggregates(
@@ -168,10 +220,11 @@ def _aggregates(
 
 
 def _unplugged(
-    switches: tuple[Device, ...], ports_of: Mapping[str, tuple[Port, ...]]
+    switches: tuple[Device, ...], ports_of: Mapping[str, tuple[Port, ...]], wiring: Wiring
 ) -> Iterator[PlanWarning]:
     """Warn about switches without links, which a variant creates if it misspells a switch name."""
     used = {chassis_of(name) for name, ports in ports_of.items() if ports}
+    used.update(name for fault in wiring.disconnections for name in (fault.chassis, fault.peer))
     for device in switches:
         if chassis_of(device.name) not in used:
             yield device.loc, f"{chassis_of(device.name)} is not connected to any other device"
@@ -311,32 +364,48 @@ def _profile(
     return profile
 
 
+class _PortResolver:
+    """Resolves the ports that settings name. Switch-wide settings are resolved once for all VLANs."""
+
+    def __init__(
+        self, ports_of: Mapping[str, tuple[Port, ...]], names: Names, mistakes: ErrorCollector
+    ) -> None:
+        self._ports_of = ports_of
+        self._names = names
+        self._mistakes = mistakes
+        self._resolved: dict[tuple[str, Loc], NamedPorts] = {}
+
+    def resolve(self, device: Device, settings: SwitchSettings, loc: Loc) -> NamedPorts:
+        """Return the ports of a broadcast domain that the settings at ``loc`` name."""
+        chassis = chassis_of(device.name)
+        name = chassis if loc == device.loc else device.name
+        if (name, loc) not in self._resolved:
+            domains = self._names.domains_of(chassis) if name == chassis else (name,)
+            self._resolved[name, loc] = ports_named_in(
+                name,
+                tuple(port for domain in domains for port in self._ports_of[domain]),
+                settings,
+                loc,
+                self._mistakes,
+                several=self._names.several,
+                complete=len(self._mistakes) == 0,
+                declared=self._names.ports.get(chassis, ()),
+            )
+        return self._resolved[name, loc].among({port.name for port in self._ports_of[device.name]})
+
+
 def _configured(
-    device: Device,
-    profile: Profile,
-    written: Switch,
-    ports: tuple[Port, ...],
-    chassis: tuple[Port, ...],
-    mistakes: ErrorCollector,
-    names: Names,
+    device: Device, profile: Profile, written: Switch, ports: _PortResolver, mistakes: ErrorCollector
 ) -> SwitchConfiguration | None:
-    """Return a broadcast domain's initial configuration. ``chassis`` holds the ports of all VLANs."""
-    begins = factory_defaults(profile, mac=device.mac, address=device.address, root=device.root)
+    """Return a broadcast domain's initial configuration."""
+    address = NO_ADDRESS if is_svi_down(written, device.vlan) else device.address
+    begins = factory_defaults(profile, mac=device.mac, address=address, root=device.root)
     for settings, loc in settings_of(written, device.vlan, device.loc):
-        own = device.name if loc != device.loc else chassis_of(device.name)
-        named = ports_named_in(
-            own,
-            ports if loc != device.loc else chassis,
-            settings,
-            loc,
-            mistakes,
-            several=names.several,
-            complete=len(mistakes) == 0,
-        )
+        named = ports.resolve(device, settings, loc)
         if profile.data_plane is DataPlane.OPENVSWITCH:
             mistakes.add_all(loc, find_unsupported_settings(settings))
         try:
-            begins = apply_settings(begins, settings, named.among({port.name for port in ports}))
+            begins = apply_settings(begins, settings, named)
         except ValueError as error:
             mistakes.add((*loc, "querier"), str(error))
             return None

@@ -55,13 +55,17 @@ def number_devices(network: Network, names: Names, mistakes: ErrorCollector) -> 
         switches=len(names.domains),
     )
     found = NumberedDevices(
-        switches=_switches(network, room), nodes=_nodes(network, names, room), routers=_routers(network, room)
+        switches=_switches(network, names, room),
+        nodes=_nodes(network, names, room),
+        routers=_routers(network, room),
     )
     if room.fits:
         devices = [device for device, _ in found.nodes]
         devices += [device for device, _ in found.routers]
         devices += [device for device, _ in found.switches]
-        _check_addresses(devices, room, mistakes)
+        # The VLANs of a switch with named ports may keep the addresses of their own subnets.
+        anywhere = {device.name for device, switch in found.switches if switch.ports and device.vlan}
+        _check_addresses(devices, room, anywhere, mistakes)
     else:
         each_vlan = " (each VLAN counts as a switch)" if names.vlans else ""
         mistakes.add(
@@ -81,15 +85,16 @@ def _offset_address(address: IPv4Address, steps: int) -> IPv4Address:
     return IPv4Address(min(int(address) + steps, 2**32 - 1))
 
 
-def _switches(network: Network, room: AddressPlan) -> tuple[tuple[Device, Switch], ...]:
+def _switches(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[Device, Switch], ...]:
     found: list[tuple[Device, Switch]] = []
     written = [("switches", name, switch) for name, switch in network.switches.items()]
     written += [("bridges", name, bridge) for name, bridge in network.bridges.items()]
     for section, written_name, switch in written:
         for index, name in enumerate(_expanded(written_name, switch.count)):
-            for vlan in switch.vlans or (None,):
+            vlans = names.vlans.get(name, ())
+            for vlan in vlans or (None,):
                 number = len(found) + 1
-                own, steps = written_address(switch, vlan, index)
+                own, steps = written_address(switch, vlan, index, vlans)
                 device = Device(
                     name=domain_name(name, vlan),
                     number=number,
@@ -140,13 +145,16 @@ def _routers(network: Network, room: AddressPlan) -> tuple[tuple[Device, Router]
     )
 
 
-def _check_addresses(devices: Iterable[Device], room: AddressPlan, mistakes: ErrorCollector) -> None:
-    """Check that the addresses are unique and inside the subnet."""
+def _check_addresses(
+    devices: Iterable[Device], room: AddressPlan, anywhere: set[str], mistakes: ErrorCollector
+) -> None:
+    """Check that the addresses are unique, and inside the subnet unless a device is in ``anywhere``."""
     holders: dict[IPv4Address, str] = {}
     for device in devices:
         vlan = () if device.vlan is None else ("vlans", str(device.vlan))
         loc = (*device.loc, *vlan, "address")
-        if not room.usable(device.address):
+        is_elsewhere = device.name in anywhere and room.is_in_other_subnet(device.address)
+        if not is_elsewhere and not room.usable(device.address):
             mistakes.add(loc, room.describe_invalid_address(device.name, device.address))
         elif device.address in holders:
             mistakes.add(

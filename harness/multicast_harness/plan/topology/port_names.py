@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+import re
+from collections.abc import Collection, Iterable, Mapping
+from functools import cache
 
 from multicast_harness.net.protocols.dialect import Dialect, never_pruned
 from multicast_harness.net.protocols.port_groups import RefusedGroups, StaticGroup
@@ -12,15 +14,30 @@ from multicast_harness.plan.resolve.names import ErrorCollector, Loc
 from multicast_harness.plan.settings.behaviour import NamedPorts, Settings
 from multicast_harness.plan.types.devices import Port
 from multicast_harness.scenario.group_ranges import bounds
+from multicast_harness.scenario.source import closest
 from multicast_harness.scenario.storm_control import EVERY_PORT
 from multicast_harness.scenario.switches import MldSettings
 
+_PLANNED_NAME = re.compile(r"\bp[0-9]+\b")
 
-def _port_aliases(switch: str, port: Port) -> set[str]:
-    """Return the names by which a file can refer to a port: p3, sw1:p3 or the neighbour's name."""
+
+def with_labels(text: str, ports: Iterable[Port]) -> str:
+    """Replace the planned port names (p3) in a description of settings with their configured names."""
+    labels = {port.name: port.label for port in ports if port.label}
+    return _PLANNED_NAME.sub(lambda name: labels.get(name[0], name[0]), text) if labels else text
+
+
+def _index_ports(switch: str, ports: Iterable[Port], declared: Collection[str]) -> dict[str, dict[int, str]]:
+    """Map each reference (Gi1/0/3, p3, sw1:p3 or a neighbour) to the numbers and names of its ports."""
     owners = {switch, chassis_of(switch)}
-    peers = {port.peer, chassis_of(port.peer), owner_of(port.peer)}
-    return {port.name, *peers, *(f"{owner}:{port.name}" for owner in owners)}
+    found: dict[str, dict[int, str]] = {}
+    for port in ports:
+        own = [port.label, *port.members] if port.label else []
+        own += [] if port.name in declared else [port.name]
+        peers = (port.peer, chassis_of(port.peer), owner_of(port.peer))
+        for name in (*own, *peers, *(f"{owner}:{name}" for owner in owners for name in own)):
+            found.setdefault(name, {})[port.number] = port.name
+    return found
 
 
 def ports_named_in(
@@ -32,13 +49,19 @@ def ports_named_in(
     *,
     several: Mapping[str, tuple[str, ...]],
     complete: bool,
+    declared: Collection[str] = (),
 ) -> NamedPorts:
-    """Resolve the ports named in the settings at ``loc``. See :func:`named_ports` for the other arguments."""
+    """Resolve the ports named in the settings at ``loc``. See :func:`named_ports` for the other arguments.
+
+    ``declared`` holds the switch's ports and neighbours. Those that are not among ``ports`` select nothing.
+    """
+    index = cache(lambda: _index_ports(switch, ports, declared))
 
     def named(written: tuple[str, ...] | None, *keys: str) -> tuple[str, ...] | None:
-        return named_ports(
-            switch, ports, written, (*loc, *keys), mistakes, several=several, complete=complete
-        )
+        if written is None:
+            return None
+        errors = mistakes if complete else None
+        return _look_up(switch, ports, written, (*loc, *keys), errors, index(), several, declared)
 
     storm = None if isinstance(settings, MldSettings) else settings.storm_control
     static = settings.static_groups
@@ -103,7 +126,7 @@ def named_ports(
     several: Mapping[str, tuple[str, ...]],
     complete: bool,
 ) -> tuple[str, ...] | None:
-    """Resolve a list of port names (p3) and neighbour names (n1, sw2) to ports.
+    """Resolve a list of port names (p3, Gi1/0/3) and neighbour names (n1, sw2) to ports.
 
     ``several`` maps the name of an entry with a count to its devices. Such a name selects the ports of all
     those neighbours. Unknown names are reported only if the network is ``complete``, because they may
@@ -111,14 +134,28 @@ def named_ports(
     """
     if written is None:
         return None
+    index = _index_ports(switch, ports, {port.label for port in ports})
+    return _look_up(switch, ports, written, loc, mistakes if complete else None, index, several, ())
+
+
+def _look_up(
+    switch: str,
+    ports: tuple[Port, ...],
+    written: tuple[str, ...],
+    loc: Loc,
+    mistakes: ErrorCollector | None,
+    index: Mapping[str, Mapping[int, str]],
+    several: Mapping[str, tuple[str, ...]],
+    declared: Collection[str],
+) -> tuple[str, ...]:
     found: dict[int, str] = {}
-    for index, name in enumerate(written):
-        meant = {name, *several.get(name, ())}
-        matching = [port for port in ports if meant & _port_aliases(switch, port)]
-        if not matching and complete:
-            there = ", ".join(f"{port.name} ({port.peer})" for port in ports[:12])
-            mistakes.add(
-                (*loc, index), f'{switch} has no port or neighbour named "{name}"; available: {there}'
-            )
-        found.update((port.number, port.name) for port in matching)
+    for position, name in enumerate(written):
+        meant = (name, *several.get(name, ()))
+        for each in meant:
+            found.update(index.get(each, {}))
+        local = name.removeprefix(f"{chassis_of(switch)}:")
+        if mistakes is not None and not any(each in index or each in declared for each in (*meant, local)):
+            there = ", ".join(f"{port.label or port.name} ({port.peer})" for port in ports[:12])
+            hint = closest(name, sorted(declared)) or f"; available: {there}"
+            mistakes.add((*loc, position), f'{switch} has no port or neighbour named "{name}"{hint}')
     return tuple(name for _, name in sorted(found.items()))

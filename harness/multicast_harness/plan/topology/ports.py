@@ -6,20 +6,53 @@ The ports of each switch are numbered in file order: first nodes, then routers, 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import Any
 
 from multicast_harness.plan.resolve import addresses
 from multicast_harness.plan.resolve.device_names import bond_name, chassis_of
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.topology.aggregates import Aggregate
 from multicast_harness.plan.topology.bonds import HOST_PORT, PlannedBond, bond_requests, planned_bond
-from multicast_harness.plan.topology.cables import Link, PortRequest, number_ports, read_end, read_links
+from multicast_harness.plan.topology.cables import (
+    Link,
+    PortRequest,
+    check_single_attachment,
+    number_ports,
+    read_end,
+    read_links,
+)
 from multicast_harness.plan.topology.numbering import Device, NumberedDevices
 from multicast_harness.plan.topology.vlans import access
-from multicast_harness.plan.types.devices import PeerKind, PlanHost, PlanLink, Port
+from multicast_harness.plan.types._disconnections import Disconnection
+from multicast_harness.plan.types.devices import End, PeerKind, PlanHost, PlanLink, Port
 from multicast_harness.scenario.network import Network
 
 Place = tuple[str, str]
 """A switch or one of its VLANs, and a port name."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Wiring:
+    """The switch port of each host by name, the links between switches, and the bonds.
+
+    The other fields are used only by networks with a port-level model.
+    """
+
+    places: dict[str, Place] = field(default_factory=dict)
+    links: list[tuple[PlanLink, Loc]] = field(default_factory=list)
+    bonds: list[PlannedBond] = field(default_factory=list)
+    aggregates: list[Aggregate] = field(default_factory=list)
+    port_fields: dict[Place, dict[str, Any]] = field(default_factory=dict)
+    """The fields of ``Port`` that the settings of a port determine."""
+    port_names: dict[str, str] = field(default_factory=dict)
+    """Maps references to named ports (``alder:Gi1/0/3``) to references to planned ports (``alder:p3``)."""
+    access_vlans: dict[str, dict[str, int]] = field(default_factory=dict)
+    """``SwitchEntry.access_vlans`` for each chassis."""
+    down_hosts: set[str] = field(default_factory=set)
+    inactive_ends: set[End] = field(default_factory=set)
+    """The ends of the host links that a fault keeps down, even after a link_up step."""
+    disconnections: tuple[Disconnection, ...] = ()
 
 
 def assign_ports(
@@ -49,7 +82,7 @@ def ports_of_switches(
     """Return the connected ports of each switch, sorted by number."""
     plugs = _plugs(hosts, links)
     for link in (link for bond in bonds for link in bond.links):
-        plug = _Plug(port=link.b[1], peer=link.a, kind=PeerKind.NODE, mtu=link.b_mtu, up=True)
+        plug = _Plug(port=link.b[1], peer=link.a, kind=PeerKind.NODE, mtu=link.b_mtu, up=link.up)
         plugs.setdefault(link.b[0], []).append(plug)
     for stem in (bond.stem for bond in bonds if bond.stem is not None):
         plug = _Plug(port=stem.a[1], peer=stem.b, kind=PeerKind.SWITCH, mtu=stem.mtu, up=True)
@@ -74,13 +107,7 @@ def _requests(
             continue
         turn = turns[device.loc] = turns.get(device.loc, -1) + 1
         if turn == 0:
-            if written.count is None and len(set(written.on)) > 1:
-                message = (
-                    f'{device.name} has only one interface but lists several switches; set "count: '
-                    f'{len(written.on)}" for one host per switch, or use "nics: '
-                    f'{{eth0: {{on: {written.on[0]}}}, ...}}" for one interface per switch'
-                )
-                mistakes.add((*device.loc, "on"), message, certain=True)
+            check_single_attachment(device.name, written, device.loc, mistakes)
             places_of[device.loc] = [
                 (switch, wanted, (*device.loc, "on", index))
                 for index, text in enumerate(written.on)

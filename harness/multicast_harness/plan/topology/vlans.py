@@ -31,20 +31,30 @@ def describe_vlans(switch: str, names: Names) -> str:
 def settings_of(switch: Switch, vlan: int | None, loc: Loc) -> tuple[tuple[SwitchSettings, Loc], ...]:
     """Return the settings for a broadcast domain with their locations: switch-wide first, then per-VLAN."""
     whole: tuple[SwitchSettings, Loc] = (switch, loc)
-    if vlan is None or switch.vlans is None:
+    if vlan is None or switch.vlans is None or vlan not in switch.vlans:
         return (whole,)
     return whole, (switch.vlans[vlan], (*loc, "vlans", str(vlan)))
 
 
-def written_address(switch: Switch, vlan: int | None, index: int) -> tuple[IPv4Address | None, int]:
+def written_address(
+    switch: Switch, vlan: int | None, index: int, planned: tuple[int, ...] = ()
+) -> tuple[IPv4Address | None, int]:
     """Return the base address that the file sets for a VLAN of a switch, and the offset to add to it.
 
     ``index`` is the switch's zero-based position in an entry with a count. An address set for the whole
-    switch goes to its first VLAN, and the other VLANs get the following addresses.
+    switch goes to its first VLAN, and the other VLANs get the following addresses. ``planned`` holds the
+    VLANs of the plan, and defaults to those in the file.
     """
-    vlans = tuple(switch.vlans or (vlan,))
-    own = None if switch.vlans is None or vlan is None else switch.vlans[vlan].address
+    vlans = planned or tuple(switch.vlans or (vlan,))
+    entry = (switch.vlans or {}).get(vlan or 0)
+    own = None if entry is None else entry.address
     return (own, index) if own is not None else (switch.address, index * len(vlans) + vlans.index(vlan))
+
+
+def is_svi_down(switch: Switch, vlan: int | None) -> bool:
+    """Return whether the interface of a VLAN is down, so that the switch has no address in it."""
+    entry = (switch.vlans or {}).get(vlan or 0)
+    return entry is not None and entry.svi == "down"
 
 
 # --- references ---------------------------------------------------------------------------------------------

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 from multicast_harness.net.wire.membership import Address
+from multicast_harness.plan.types._optional import optional
 
 ROUNDING = 1e-6
 """The tolerance for floating-point rounding errors, as a fraction of a stream's period."""
@@ -48,6 +49,8 @@ class PlanStream:
     ttl: int
     start_s: float
     stop_s: float
+    source_port: int = optional(0)
+    """The UDP source port in the model. 0 selects an ephemeral port."""
 
     @property
     def hops(self) -> int:

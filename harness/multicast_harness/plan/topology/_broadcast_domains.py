@@ -1,0 +1,190 @@
+"""Derive the broadcast domains of a network from its logical links, and select those that need planning.
+
+The search starts at the hosts and follows each VLAN from port to port. A VLAN that no host reaches is never
+visited, so the cost does not depend on the number of VLANs that a trunk allows.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from multicast_harness.plan.topology._port_channels import LogicalLink
+from multicast_harness.plan.topology._switch_ends import UNTAGGED, Chassis, Fault, HostEnd, SwitchEnd
+from multicast_harness.plan.types._disconnections import DisconnectionKind
+from multicast_harness.scenario._switch_ports import DEFAULT_VLAN
+from multicast_harness.scenario.switches import SwitchSettings
+
+Domain = tuple[Chassis, int | None]
+"""A switch and one of its VLANs, or None if it has no VLANs."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Crossing:
+    """The broadcast domain that frames reach over a link, and their tag on that link."""
+
+    domain: Domain
+    tag: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OneWayFault(Fault):
+    """A tag mismatch in which a real switch may still accept the frames of one direction."""
+
+
+def _egress(legs: Sequence[SwitchEnd], vlan: int | None) -> int | Fault:
+    """Return the tag of a VLAN on a logical port. Both peers of an MLAG pair must agree."""
+    tag = legs[0].egress(vlan)
+    for leg in legs[1:]:
+        other = leg.egress(vlan)
+        if not isinstance(tag, Fault) and other != tag:
+            text = f"{legs[0].title} and its MLAG peer {leg.title} do not tag VLAN {vlan} alike"
+            return (
+                other if isinstance(other, Fault) else leg.fault(DisconnectionKind.LAG_MISMATCH, "mode", text)
+            )
+    return tag
+
+
+def _enter(legs: Sequence[SwitchEnd], tag: int, sender: str) -> Crossing | Fault:
+    """Return the domain that receives frames with a tag, provided that its replies have the same tag."""
+    end = legs[0]
+    vlan = end.ingress(tag)
+    if isinstance(vlan, Fault):
+        return vlan
+    reply = _egress(legs, vlan)
+    if isinstance(reply, Fault):
+        return reply
+    if reply != tag:
+        sends = "untagged, as its native VLAN" if reply == UNTAGGED else f"with the tag {reply}"
+        expects = "untagged frames" if tag == UNTAGGED else f"the tag {tag}"
+        text = f"{end.title} sends VLAN {vlan} {sends}, but {sender} expects {expects}"
+        line = end.fault(DisconnectionKind.TAG_MISMATCH, "native", text).line
+        kind = DisconnectionKind.TAG_MISMATCH
+        return OneWayFault(kind=kind, chassis=end.chassis.name, port=end.name, text=text, line=line)
+    return Crossing(domain=(end.chassis, vlan), tag=tag)
+
+
+def attach_host(link: LogicalLink, host: HostEnd) -> tuple[Domain, Fault | None]:
+    """Return the domain of a host's link. After a fault, it is the domain that the host was meant to join."""
+    crossing = link.fault or _enter(link.legs(1), host.tag, host.name)
+    if isinstance(crossing, Crossing):
+        return crossing.domain, None
+    chassis = link.b.chassis
+    vlan = chassis.primary(host.tag or link.b.untagged_vlan or DEFAULT_VLAN) if chassis.has_vlans else None
+    return (chassis, vlan), crossing
+
+
+class DomainGraph:
+    """The links between switches, as connections between broadcast domains."""
+
+    def __init__(self, links: Iterable[LogicalLink]) -> None:
+        self._links = [link for link in links if isinstance(link.a, SwitchEnd)]
+        self._legs = {link: (link.legs(0), link.legs(1)) for link in self._links}
+        self._ends: dict[Chassis, list[tuple[LogicalLink, int]]] = {}
+        for link, legs in self._legs.items():
+            for side in (0, 1):
+                self._ends.setdefault(legs[side][0].chassis, []).append((link, side))
+        self._crossings: dict[Domain, list[tuple[LogicalLink, int, Crossing | Fault]]] = {}
+
+    def crossings(self, domain: Domain) -> Sequence[tuple[LogicalLink, int, Crossing | Fault]]:
+        """Return each link of a domain's switch, the switch's side of it, and where the frames go."""
+        if domain not in self._crossings:
+            ends = self._ends.get(domain[0], ())
+            self._crossings[domain] = [
+                (link, side, self._cross(link, side, domain[1])) for link, side in ends
+            ]
+        return self._crossings[domain]
+
+    def _cross(self, link: LogicalLink, side: int, vlan: int | None) -> Crossing | Fault:
+        near, far = self._legs[link][side], self._legs[link][1 - side]
+        tag = link.fault or _egress(near, vlan)
+        return tag if isinstance(tag, Fault) else _enter(far, tag, near[0].title)
+
+    def _neighbours(self, domain: Domain) -> Iterator[Domain]:
+        return (found.domain for _, _, found in self.crossings(domain) if isinstance(found, Crossing))
+
+    def reach(self, starts: Iterable[Domain]) -> dict[Domain, None]:
+        """Return the domains that are connected to any of ``starts``, by links that are up or down."""
+        found = dict.fromkeys(starts)
+        waiting = list(found)
+        for domain in waiting:
+            for other in self._neighbours(domain):
+                if other not in found:
+                    found[other] = None
+                    waiting.append(other)
+        return found
+
+    def select(
+        self, switches: Mapping[str, Chassis], used: Collection[Domain], reconfigured: Collection[str]
+    ) -> set[Domain]:
+        """Return the domains to plan: ``used``, and those that can influence it or that show the cabling.
+
+        ``reconfigured`` names the switches on which the timeline may start a querier.
+        """
+        planned = set(used)
+        bridges = {chassis for chassis, _ in used if chassis.shares_querier}
+        if bridges:
+            queriers = dict.fromkeys(
+                domain
+                for chassis in switches.values()
+                for domain in self._queriers(chassis, chassis.name in reconfigured)
+            )
+            seen = set(used)
+            for querier in queriers:
+                if querier not in seen:
+                    component = self.reach((querier,))
+                    seen.update(component)
+                    if any(chassis in bridges for chassis, _ in component):
+                        needed = {each for each in component if each in queriers or each[0] in bridges}
+                        planned |= self._without_dead_ends(component, needed)
+        self._add_unused_links(planned)
+        present = {chassis for chassis, _ in planned}
+        return planned | {(each, each.listed_vlans[0]) for each in switches.values() if each not in present}
+
+    def _queriers(self, chassis: Chassis, reconfigured: bool) -> Iterator[Domain]:
+        """Yield the domains in which a switch may send queries."""
+        everywhere = reconfigured or chassis.queries_by_default or _has_querier(chassis.written)
+        for vlan, entry in (chassis.written.vlans or {}).items():
+            if _has_querier(entry) or (everywhere and not chassis.shares_querier):
+                yield chassis, chassis.primary(vlan)
+        if everywhere and chassis.shares_querier:  # its own queries are untagged
+            for link, side in self._ends.get(chassis, ()):
+                if (native := self._legs[link][side][0].untagged_vlan) is not None:
+                    yield chassis, native
+        elif everywhere:
+            yield chassis, DEFAULT_VLAN if chassis.has_vlans else None
+
+    def _without_dead_ends(self, component: Iterable[Domain], needed: Collection[Domain]) -> set[Domain]:
+        """Return the domains of a component that are needed or lie between needed domains."""
+        neighbours = {domain: set(self._neighbours(domain)) for domain in component}
+        waiting = list(neighbours)
+        for domain in waiting:
+            if domain in neighbours and domain not in needed and len(neighbours[domain]) <= 1:
+                for other in neighbours.pop(domain) & neighbours.keys():
+                    neighbours[other].discard(domain)
+                    waiting.append(other)
+        return set(neighbours)
+
+    def _add_unused_links(self, planned: set[Domain]) -> None:
+        """Add one VLAN of each link that has none yet, so that it can be drawn and named in the timeline."""
+        present = {
+            link
+            for domain in planned
+            for link, _, found in self.crossings(domain)
+            if isinstance(found, Crossing) and found.domain in planned
+        }
+        for link in self._links:
+            if link in present or link.fault is not None:
+                continue
+            near, far = (legs[0] for legs in self._legs[link])
+            vlans = (near.untagged_vlan, *near.chassis.listed_vlans, *far.chassis.listed_vlans)
+            for vlan in vlans:
+                if (vlan is not None) is near.chassis.has_vlans:
+                    domain = (near.chassis, vlan and near.chassis.primary(vlan))
+                    if isinstance(found := self._cross(link, 0, domain[1]), Crossing):
+                        planned.update((domain, found.domain))
+                        break
+
+
+def _has_querier(settings: SwitchSettings) -> bool:
+    return bool(settings.querier or (settings.mld is not None and settings.mld.querier))
