@@ -1,6 +1,6 @@
 """Compare the model with real hosts that ifupdown2 has configured from generated interfaces files.
 
-python benchmarks/real_hosts.py [--kernel 6.1 --kernel 6.12] [--count 200] [--jobs 2] [--keep FOLDER] [CASE ...]
+python benchmarks/real_hosts.py [--kernel VERSION ...] [--count 200] [--jobs 2] [--keep FOLDER] [CASE ...]
 
 A case is a seed or the name of a row in tests/reference/cases.py. The default is all rows and the first 200
 seeds. Each case runs for 600 s in a User Mode Linux kernel, and through `mcast import` and `mcast predict`.
