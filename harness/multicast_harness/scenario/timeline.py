@@ -6,7 +6,7 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness.scenario.fields import DeviceName, LinkName, Name, SwitchName, TimeExpression
+from multicast_harness.scenario.fields import DeviceName, LinkName, Name, OnOff, SwitchName, TimeExpression
 from multicast_harness.scenario.hosts import Forge
 from multicast_harness.scenario.links import Flap, Impair, Silence
 from multicast_harness.scenario.strict import Strict
@@ -24,6 +24,13 @@ class SetSwitch(SwitchSettings):
     """Settings to change on a running switch, in all of its VLANs (sw1) or in one VLAN (sw1.20)."""
 
     switch: SwitchName = Field(description="The switch with all of its VLANs (sw1), or one VLAN (sw1.20).")
+    vlan_snooping: OnOff | None = Field(
+        None,
+        description=(
+            'For a Linux bridge that starts with "vlan_snooping: off". Turning it on clears the tables and '
+            "stops the bridge-wide querier, and each VLAN starts with the kernel's default settings."
+        ),
+    )
 
 
 ACTIONS = (

@@ -38,6 +38,7 @@ STORED_SENTENCES = {
     CauseKind.SWITCH_RESTARTED: "switch restarted",
     CauseKind.SNOOPING_SWITCHED_ON: "snooping switched on",
     CauseKind.SNOOPING_SWITCHED_OFF: "snooping switched off",
+    CauseKind.VLAN_SNOOPING_CHANGED: "per-VLAN snooping changed",
     CauseKind.TABLE_OVERFLOWED: "more groups than the table holds: snooping is off",
     CauseKind.CONFIGURED: "configured",
     CauseKind.PORT_DOWN: "port {port} down",
@@ -52,6 +53,8 @@ STORED_SENTENCES = {
     CauseKind.READ_FROM_LINUX_BRIDGE: "told by the kernel's bridge",
     CauseKind.READ_FROM_OPEN_VSWITCH: "told by Open vSwitch",
 }
+VIA_VLAN = " via VLAN "
+"""Introduces the VLAN at the end of a sentence."""
 
 
 def stored_sentence(cause: Cause) -> str:
@@ -61,4 +64,5 @@ def stored_sentence(cause: Cause) -> str:
 
 def fill_template(template: str, cause: Cause) -> str:
     """Substitute the details of a cause for the placeholders in a template."""
-    return template.format(address=cause.address, port=cause.port, queries=cause.queries, text=cause.text)
+    text = template.format(address=cause.address, port=cause.port, queries=cause.queries, text=cause.text)
+    return f"{text}{VIA_VLAN}{cause.vlan}" if cause.vlan else text

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from multicast_harness.analysis.observations._stored_causes import STORED_SENTENCES, fill_template
+from multicast_harness.analysis.observations._stored_causes import STORED_SENTENCES, VIA_VLAN, fill_template
 from multicast_harness.net.protocols.causes import NO_CAUSE, UNEXPLAINED, Cause, CauseKind
 
 _DISPLAY_SENTENCES = {
@@ -43,6 +43,7 @@ _DISPLAY_SENTENCES = {
     CauseKind.SWITCH_RESTARTED: "switch restarted",
     CauseKind.SNOOPING_SWITCHED_ON: "snooping was enabled",
     CauseKind.SNOOPING_SWITCHED_OFF: "snooping was disabled",
+    CauseKind.VLAN_SNOOPING_CHANGED: "per-VLAN snooping was enabled or disabled",
     CauseKind.TABLE_OVERFLOWED: "the group table overflowed, which disabled snooping",
     CauseKind.CONFIGURED: "configured",
     CauseKind.PORT_DOWN: "port {port} down",
@@ -95,7 +96,11 @@ def parse_cause(text: str) -> Cause:
             facts = found.groupdict()
             queries = int(facts.get("queries", 0))
             return Cause(
-                kind=kind, address=facts.get("address", ""), port=facts.get("port", ""), queries=queries
+                kind=kind,
+                address=facts.get("address", ""),
+                port=facts.get("port", ""),
+                queries=queries,
+                vlan=int(facts["vlan"] or 0),
             )
     return Cause(kind=CauseKind.UNKNOWN, text=text)
 
@@ -103,7 +108,8 @@ def parse_cause(text: str) -> Cause:
 def _pattern(template: str) -> re.Pattern[str]:
     """Compile a sentence template into a pattern that captures its placeholders."""
     parts = re.split(r"(\{\w+\})", template)
-    return re.compile("".join(_PLACEHOLDERS.get(part) or re.escape(part) for part in parts))
+    pattern = "".join(_PLACEHOLDERS.get(part) or re.escape(part) for part in parts)
+    return re.compile(f"{pattern}(?:{VIA_VLAN}(?P<vlan>[0-9]{{1,4}}))?")
 
 
 _PATTERNS = tuple(

@@ -11,7 +11,7 @@ from __future__ import annotations
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
-from typing import ClassVar, Protocol, assert_never
+from typing import TYPE_CHECKING, ClassVar, Protocol, assert_never
 
 from multicast_harness.engine.common.protocol_records import Journal
 from multicast_harness.net.protocols.dialect import Dialect, is_report_or_leave
@@ -31,6 +31,9 @@ from multicast_harness.net.protocols.storm_control import PortLimit
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.pim import carries_pim
 from multicast_harness.plan.types.model import PeerKind, PlanSwitch
+
+if TYPE_CHECKING:
+    from multicast_harness.net.protocols._bridge_vlan import BridgeVlan, SharedMessage
 
 
 class Alarm(Protocol):
@@ -85,10 +88,43 @@ class SnoopingDriver(ABC):
         self._nodes = frozenset(port.name for port in switch.ports if port.peer_kind is PeerKind.NODE)
         ports = tuple(port.name for port in switch.ports)
         queue = GroupQueue()
+        self._querier_group = switch.querier_group
+        self._bridge_vlans: list[SnoopingDriver] = []
+        """The drivers of all VLANs that share their querier state with this one, including itself."""
+        self._replicas = self._create_replicas(switch) if switch.querier_group else {}
         self._planes = {
-            dialect: ProtocolPlane(behaviour, SnoopingSwitch(self._scaled(behaviour), ports, queue))
+            dialect: ProtocolPlane(
+                behaviour,
+                self._replicas.get(dialect) or SnoopingSwitch(self._scaled(behaviour), ports, queue),
+            )
             for dialect, behaviour in switch.behaviour.items()
         }
+
+    def _create_replicas(self, switch: PlanSwitch) -> dict[Dialect, BridgeVlan]:
+        """Create the state machines for one VLAN of a bridge with shared state."""
+        from multicast_harness.net.protocols._bridge_vlan import BridgeVlan  # noqa: PLC0415  rarely needed
+
+        ports = [port.name for port in switch.ports]
+        tagged = [port.name for port in switch.ports if port.tagged]
+        return {
+            dialect: BridgeVlan(
+                self._scaled(behaviour),
+                ports,
+                vlan=switch.vlan or 0,
+                tagged=tagged,
+                vlan_aware=switch.vlan_aware,
+            )
+            for dialect, behaviour in switch.behaviour.items()
+        }
+
+    @staticmethod
+    def connect_vlans(drivers: Iterable[object]) -> None:
+        """Connect the drivers that share a querier state. Objects of other types are ignored."""
+        groups: dict[str, list[SnoopingDriver]] = {}
+        for driver in drivers:
+            if isinstance(driver, SnoopingDriver) and driver._querier_group:
+                driver._bridge_vlans = groups.setdefault(driver._querier_group, [])
+                driver._bridge_vlans.append(driver)
 
     def _scaled(self, behaviour: SnoopingConfig) -> SnoopingConfig:
         return behaviour if self._speed == 1 else behaviour.scaled(self._speed)
@@ -102,6 +138,10 @@ class SnoopingDriver(ABC):
     def _catch_up(self) -> float:
         """Process pending input and return the current time, so that management actions come after it."""
         return self._now()
+
+    def _not_before_latest(self, at_s: float) -> float:
+        """Return the time to pass to the state machines for an event of another VLAN at ``at_s``."""
+        return at_s
 
     @abstractmethod
     def _before_change(self, dialect: Dialect, change: TableChange | None) -> None:
@@ -209,10 +249,30 @@ class SnoopingDriver(ABC):
             for dialect, other in self._planes.items():
                 if other is not plane:
                     sends += self._apply_effects(dialect, other.machine.receive(port, frame, now), now)
+        if self._replicas:
+            for message in self._replicas[behaviour.dialect].take_shared():
+                for vlan in self._bridge_vlans:
+                    if vlan is not self:
+                        vlan._observe(behaviour.dialect, message, now)
         return sends
 
+    def _observe(self, dialect: Dialect, message: SharedMessage, at_s: float) -> None:
+        """Apply a message that another VLAN of the bridge has received."""
+        now = self._not_before_latest(at_s)
+        self._carry_out(dialect, self._replicas[dialect].observe(message, now), now)
+
     def _tick(self, now: float) -> list[Send]:
-        """Process expired timers and return the frames to send."""
+        """Process expired timers and return the frames to send.
+
+        The VLANs of a bridge with shared state process their timers together. If a query could arrive in
+        between, they might elect different queriers.
+        """
+        for vlan in self._bridge_vlans:
+            if vlan is not self and vlan._alarm.next_s <= now:
+                vlan._finish(vlan._tick_planes(vlan._not_before_latest(now)))
+        return self._tick_planes(now)
+
+    def _tick_planes(self, now: float) -> list[Send]:
         sends: list[Send] = []
         for dialect, plane in self._planes.items():
             due_s = plane.machine.next_deadline()

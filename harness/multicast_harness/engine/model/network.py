@@ -77,6 +77,7 @@ class Network:
                     *(switch, agenda, journal(switch.name), flows.changing, flows.paths, self.hosts, vxlan)
                 )
             )
+        Switch.connect_vlans(self.switches.values())
         chance = Random(f"{plan.seed}")  # noqa: S311  reproducible report delays
         routes = Routes(plan.hosts, plan.switches, plan.links)
         if any(host.node for host in plan.hosts):

@@ -155,17 +155,20 @@ class Simulation:
         """Start the switches, queriers last, so that every switch receives the first query.
 
         A Linux bridge sends its first query on the next kernel tick, unless it happens to receive another
-        query before then.
+        query before then. VLANs that share a querier state start together.
         """
         agenda = self._agenda
         switches = [switch for switch in self._plan.switches if switch.name in names]
         queriers = [switch for switch in switches if igmp_querier(switch) is not None]
-        quiet = [switch for switch in switches if switch not in queriers]
-        for switch in (*quiet, *sort_by_querier_address(queriers)):
-            asks_late = switch in queriers and switch.data_plane is DataPlane.LINUX_BRIDGE
-            if asks_late and self._apart_s:
+        quiet = [switch for switch in switches if igmp_querier(switch) is None]
+        ordered = (*quiet, *sort_by_querier_address(queriers))
+        for _, together in groupby(ordered, lambda switch: switch.querier_group or switch.name):
+            vlans = tuple(together)
+            asks_late = igmp_querier(vlans[0]) is not None and vlans[0].data_plane is DataPlane.LINUX_BRIDGE
+            if (asks_late and self._apart_s) or vlans[0].querier_group:
                 agenda.run_until(agenda.now)
-            self.network.switches[switch.name].start()
+            for switch in vlans:
+                self.network.switches[switch.name].start()
             if asks_late:
                 agenda.run_until(agenda.now)
 

@@ -66,6 +66,8 @@ class CauseKind(Enum):
     SWITCH_RESTARTED = auto()
     SNOOPING_SWITCHED_ON = auto()
     SNOOPING_SWITCHED_OFF = auto()
+    VLAN_SNOOPING_CHANGED = auto()
+    """A Linux bridge changed between shared and per-VLAN snooping state, which clears its tables."""
     TABLE_OVERFLOWED = auto()
     """More groups were reported than the table holds, so the switch stopped snooping."""
     CONFIGURED = auto()
@@ -105,6 +107,8 @@ class Cause:
     port: str = ""
     queries: int = 0
     text: str = ""
+    vlan: int = 0
+    """The VLAN in which the message arrived, if that is another VLAN of a bridge with shared state."""
 
 
 @lru_cache(maxsize=64)

@@ -43,6 +43,10 @@ class Forwarding:
         """Skip the grace period when a querier next becomes known, because hosts have already answered it."""
         self._querier_was_known = True
 
+    def repeat_grace_period(self) -> None:
+        """Start another grace period at the next update, although a querier is already known."""
+        self._querier_was_known = False
+
     def flood_for(self, queries: int) -> None:
         """Flood all multicast until this many general queries have been received or sent."""
         self._flood_queries_left = queries

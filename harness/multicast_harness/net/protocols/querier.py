@@ -46,6 +46,8 @@ class Querier:
     ) -> None:
         self._config = config
         self._ports = tuple(ports)
+        self.unreachable_ports: frozenset[str] = frozenset()
+        """Ports on which queries count as sent but do not enter this network. Set it before ``start``."""
         self._is_standalone = election is None
         self._election = election or Election(
             interval_s=config.other_querier_present_interval_s, zero_address_wins=config.zero_address_wins
@@ -343,4 +345,5 @@ class Querier:
         frame = config.dialect.frame(
             query, source_mac=config.mac, source=config.address, router_alert=config.router_alert
         )
-        return [sent_entry(query, config.address), *(Send(port=port, frame=frame) for port in ports)]
+        sends = [Send(port=port, frame=frame) for port in ports if port not in self.unreachable_ports]
+        return [sent_entry(query, config.address), *sends]

@@ -7,7 +7,7 @@ forwarded, and where reports are relayed (RFC 4541 sections 2.1.1 and 2.1.2).
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from multicast_harness.net.protocols.dialect import Dialect, is_link_local_group, never_pruned
@@ -270,6 +270,11 @@ class SnoopingConfig:
     """
     mld_needs_alert: bool = False
     """Treat MLD messages without a Router Alert as ordinary multicast data, and do not learn from them."""
+    vlan_snooping: bool = field(default=True, metadata={"optional": True})
+    """If false, this VLAN shares its querier state and router ports with the other VLANs of a Linux bridge.
+
+    Only ``BridgeVlan`` implements this. The metadata omits the default value from stored plans.
+    """
 
     def __post_init__(self) -> None:
         intervals = (

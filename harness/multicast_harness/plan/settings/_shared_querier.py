@@ -1,24 +1,92 @@
-"""Linux bridges whose VLANs share one querier state."""
+"""Linux bridges whose VLANs share one querier state, which is the kernel's default.
+
+Such a bridge has one set of snooping settings. With ``mcast_vlan_snooping 1`` the kernel uses a separate set
+for each VLAN instead, which starts with the default values whatever the bridge-wide values are.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 
-from multicast_harness.plan.resolve.names import ErrorCollector
+from multicast_harness.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness.plan.resolve.names import ErrorCollector, Loc
 from multicast_harness.plan.settings._switch_entry import SwitchEntry
+from multicast_harness.plan.settings.behaviour import SwitchConfiguration
 from multicast_harness.plan.types.devices import PlanSwitch
+from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness.scenario.switches import SwitchSettings
+
+_PER_VLAN_KEYS = frozenset({"static_groups"})
+"""The settings that can differ between the VLANs of a bridge with shared state."""
+_CONTEXT_FIELDS = (
+    *("querier", "membership_interval_s", "router_port_interval_s", "other_querier_interval_s"),
+    *("last_member_interval_s", "last_member_count", "static_router_ports", "source_filtering"),
+)
+"""The settings that the kernel stores once for the whole bridge and once for each VLAN."""
 
 
 def apply_shared_queriers(
     switches: tuple[PlanSwitch, ...], entries: Mapping[str, SwitchEntry], errors: ErrorCollector
 ) -> tuple[PlanSwitch, ...]:
-    """Return the broadcast domains, whose ``querier_group`` is set. ``entries`` is keyed by chassis."""
-    for chassis in dict.fromkeys(switch.querier_group for switch in switches if switch.querier_group):
-        entry = entries[chassis]
+    """Validate the bridges that have a ``querier_group``, and make their VLANs start with shared state.
+
+    ``entries`` is keyed by chassis.
+    """
+    groups = {switch.querier_group: switch for switch in switches if switch.querier_group}
+    # An entry with a count has several chassis but one location.
+    for switch in {entries[chassis].loc: switch for chassis, switch in groups.items()}.values():
+        _validate(switch, entries[switch.chassis], errors)
+    return tuple(
+        replace(switch, behaviour=switch.behaviour.each(_shared)) if switch.querier_group else switch
+        for switch in switches
+    )
+
+
+def _shared(behaviour: SnoopingConfig) -> SnoopingConfig:
+    return replace(behaviour, vlan_snooping=False)
+
+
+def _validate(switch: PlanSwitch, entry: SwitchEntry, errors: ErrorCollector) -> None:
+    written = entry.written
+    if switch.platform is not DataPlane.LINUX_BRIDGE:
+        key = "vlan_snooping" if written.vlan_aware else "vlan_aware"
         errors.add(
-            (*entry.loc, "vlan_snooping" if entry.written.vlan_aware else "vlan_aware"),
-            "a single querier for all VLANs of a bridge is not modelled; to make a VLAN filter "
-            'multicast without a querier, set "emulated: on" on the bridge and "unregistered: '
-            'router-ports" on that VLAN',
+            (*entry.loc, key),
+            f'"{key}: off" applies only to a Linux bridge, but {switch.chassis} has the profile '
+            f"{switch.profile}; remove the key",
         )
-    return switches
+        return
+    for number, vlan in (written.vlans or {}).items():
+        reject_per_vlan_settings(switch, vlan, (*entry.loc, "vlans", str(number)), errors)
+
+
+def reject_per_vlan_settings(
+    switch: PlanSwitch, settings: SwitchSettings, loc: Loc, errors: ErrorCollector
+) -> bool:
+    """Report the settings that one VLAN of a bridge with shared state cannot have. Return True if any."""
+    given = settings.model_fields_set - _PER_VLAN_KEYS
+    if settings.mld is not None and settings.mld.model_fields_set <= _PER_VLAN_KEYS:
+        given -= {"mld"}
+    keys = [key for key in SwitchSettings.model_fields if key in given and getattr(settings, key) is not None]
+    for key in keys:
+        errors.add((*loc, key), describe_shared(switch, f'"{key}" cannot be set for one VLAN'))
+    return bool(keys)
+
+
+def describe_shared(switch: PlanSwitch, problem: str) -> str:
+    """Return the error message for a setting or step that addresses one VLAN of such a bridge."""
+    remedy = 'set "vlan_snooping: on" first' if switch.vlan_aware else "use a VLAN-aware bridge"
+    return (
+        f"{problem}, because all VLANs of {switch.chassis} share one snooping state; apply it to the whole "
+        f"bridge, or {remedy}"
+    )
+
+
+def with_context(
+    configured: SwitchConfiguration, context: SwitchConfiguration, *, vlan_snooping: bool
+) -> SwitchConfiguration:
+    """Return ``configured`` with the querier, timers, version and static router ports of ``context``."""
+    values = {name: getattr(context.behaviour, name) for name in _CONTEXT_FIELDS}
+    behaviour = replace(configured.behaviour, vlan_snooping=vlan_snooping, **values)
+    return replace(context, behaviour=behaviour)

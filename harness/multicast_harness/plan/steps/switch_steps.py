@@ -9,6 +9,7 @@ from __future__ import annotations
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.device_names import chassis_of
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.settings._shared_querier import reject_per_vlan_settings
 from multicast_harness.plan.settings.behaviour import (
     NamedPorts,
     SwitchConfiguration,
@@ -17,6 +18,7 @@ from multicast_harness.plan.settings.behaviour import (
 )
 from multicast_harness.plan.settings.mld import SHARED_SETTINGS_PLATFORMS, derive_mld_from_igmp
 from multicast_harness.plan.settings.open_vswitch import NO_QUERIER, find_unsupported_settings
+from multicast_harness.plan.steps._vlan_snooping import VlanSnoopingSteps
 from multicast_harness.plan.steps.changes import Change
 from multicast_harness.plan.steps.no_ops import NoOpDetector
 from multicast_harness.plan.topology.ipv6 import resolve_mld_settings
@@ -44,6 +46,7 @@ class SwitchSteps:
         self._idle = idle
         self._mistakes = mistakes
         self._configured = dict(network.configured)
+        self.vlan_snooping = VlanSnoopingSteps(network.switches, self._configured, mistakes)
 
     def queriers(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> tuple[Change, ...]:
         """Start or stop the querier of a host or switch. For a switch with VLANs, this applies to each VLAN.
@@ -51,6 +54,8 @@ class SwitchSteps:
         A router has one querier per interface: r1 selects all of them, and r1.eth0 selects one.
         """
         names, kind = self._names, "switch, router or node"
+        if self.vlan_snooping.reject_single_vlan(name, loc):
+            return ()
         if name in names.routers:
             among = names.interfaces_of(name)
         else:
@@ -111,6 +116,12 @@ class SwitchSteps:
         name = settings.switch
         targets = domains(name, self._names, (*loc, "switch"), self._mistakes)
         switches = tuple(switch for switch in self._network.switches if switch.name in targets)
+        on = settings.vlan_snooping
+        if on is not None and switches and not self.vlan_snooping.can_switch(name, switches[0], loc, on=on):
+            return ()
+        shared = self.vlan_snooping.shared(name)
+        if shared is not None and reject_per_vlan_settings(shared, settings, loc, self._mistakes):
+            return ()
         named = ports_named_in(
             name,
             tuple(port for switch in switches for port in switch.ports),
@@ -138,6 +149,8 @@ class SwitchSteps:
         if switch.platform is DataPlane.OPENVSWITCH:
             self._mistakes.add_all(loc, find_unsupported_settings(settings))
         words = [describe_settings(settings, own)]
+        if settings.vlan_snooping is not None:
+            words.insert(0, self.vlan_snooping.switch(switch, on=settings.vlan_snooping))
         try:
             after = apply_settings(self._configured[name][Dialect.IGMP], settings, own)
         except ValueError as error:

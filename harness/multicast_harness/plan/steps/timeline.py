@@ -163,6 +163,8 @@ class Timeline:
                 dialect = Dialect.MLD if step.action.endswith("mld_querier") else Dialect.IGMP
                 return self._switches.queriers(name, dialect, loc, on=on)
             case "restart_switch":
+                if self._switches.vlan_snooping.reject_single_vlan(name, loc):
+                    return ()
                 kind, targets = ActionKind.RESTART_SWITCH, domains(name, names, loc, mistakes)
             case _:
                 known = names.known("node", name, names.hosts, loc, mistakes)

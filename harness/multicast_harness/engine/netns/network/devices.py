@@ -31,6 +31,7 @@ from multicast_harness.engine.netns.linux.offload import compute_checksums
 from multicast_harness.engine.netns.linux.sockets import announce
 from multicast_harness.engine.netns.network.planned_fabric import fabric_of
 from multicast_harness.engine.netns.recording.clock import Clock
+from multicast_harness.engine.netns.switches._emulated_bridge import EmulatedBridgeVlan
 from multicast_harness.engine.netns.switches.bond import BondDriver
 from multicast_harness.engine.netns.switches.emulated import EmulatedSwitch
 from multicast_harness.engine.netns.switches.kernel_bridge import KernelBridge
@@ -44,7 +45,7 @@ from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.resolve.device_names import owner_of
-from multicast_harness.plan.settings.hosts import mld_version, sort_by_querier_address
+from multicast_harness.plan.settings.hosts import igmp_querier, mld_version, sort_by_querier_address
 from multicast_harness.plan.topology.next_hops import NextHops, Routes
 from multicast_harness.plan.types.model import (
     ActionKind,
@@ -147,6 +148,7 @@ class Devices:
         self._set_neighbours(tuple(host.name for host in self._plan.hosts))
         for switch in self._plan.switches:
             self._switches[switch.name] = self._driver(switch)
+        EmulatedSwitch.connect_vlans(self._switches.values())
         self._bring_up_standby_links()
         self._bring_up_open_vswitches()
         self._create_host_helpers()
@@ -212,6 +214,8 @@ class Devices:
             return BondDriver(switch, namespace, carrying)
         if (vxlan := self._vxlans.get(switch.name)) is not None:
             return VxlanSwitch(switch, vxlan, namespace, self._interface_of, self._fabric.port_index)
+        if switch.querier_group:
+            return EmulatedBridgeVlan(switch, namespace, self._loop, self._clock, self._emit)
         match switch.data_plane:
             case DataPlane.LINUX_BRIDGE:
                 return KernelBridge(switch, self._fabric, self._loop, self._clock, self._emit)
@@ -242,9 +246,10 @@ class Devices:
         """
         if names is None:
             names = frozenset(switch.name for switch in self._plan.switches)
-        for switch in sort_by_querier_address(
-            candidate for candidate in self._plan.switches if candidate.name in names
-        ):
+        ordered = sort_by_querier_address(switch for switch in self._plan.switches if switch.name in names)
+        if any(switch.querier_group for switch in ordered):  # emulated switches relay only once started
+            ordered.sort(key=lambda switch: igmp_querier(switch) is not None)
+        for switch in ordered:
             driver = self._switches[switch.name]
             driver.start()
             if isinstance(driver, KernelBridge):  # otherwise the next querier would query first

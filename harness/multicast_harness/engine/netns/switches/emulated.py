@@ -64,6 +64,10 @@ class EmulatedSwitch(SnoopingDriver):
         self._latest_s = max(self._latest_s, self._loop.now())
         return self._latest_s
 
+    def _not_before_latest(self, at_s: float) -> float:
+        self._latest_s = max(self._latest_s, at_s)
+        return self._latest_s
+
     def _wake(self, due_s: float) -> None:
         self._latest_s = max(self._latest_s, due_s)
         self._finish(self._tick(due_s))
@@ -77,7 +81,7 @@ class EmulatedSwitch(SnoopingDriver):
                 continue  # sent by a host's stack before it was emulated or muted
             # Process the timers that expired before the frame arrived, however late it is read. If a later
             # timer has already fired, use that time for the frame to keep the records in order.
-            at_s = self._latest_s = max(self._latest_s, frame.at_s)
+            at_s = self._not_before_latest(frame.at_s)
             sends += self._tick(at_s)
             sends += self._receive(frame.port, frame.data, at_s)
         self._finish(sends)

@@ -1,0 +1,48 @@
+"""An emulated Linux bridge whose VLANs share one querier state, for kernels without VLAN filtering."""
+
+from __future__ import annotations
+
+from multicast_harness.analysis.observations.model import Remark
+from multicast_harness.engine.common.base import Emit
+from multicast_harness.engine.netns.recording.clock import Clock
+from multicast_harness.engine.netns.switches.emulated import EmulatedSwitch
+from multicast_harness.net.sockets.loop import Loop
+from multicast_harness.plan.types.model import PlanSwitch
+from multicast_harness.scenario.profiles import DataPlane
+
+_MAX_POLLS = 64
+"""Limits the rounds in which pending frames are served. A query crosses at least one switch per round."""
+
+
+class EmulatedBridgeVlan(EmulatedSwitch):
+    """One VLAN of the bridge. Starting any VLAN starts all of them."""
+
+    def __init__(self, switch: PlanSwitch, namespace: int, loop: Loop, clock: Clock, emit: Emit) -> None:
+        super().__init__(switch, namespace, loop, clock, emit)
+        self._switch = switch
+        self._emit = emit
+        self._is_started = False
+
+    def start(self) -> None:
+        """Process the queries of the switches that started earlier, and then start the bridge.
+
+        Otherwise the first queries of several bridges would cross and silence all of their queriers.
+        """
+        if self._is_started:
+            return
+        if self._switch.data_plane is DataPlane.LINUX_BRIDGE:
+            text = (
+                f"the bridge {self._switch.chassis} was emulated, because this lab cannot build a Linux "
+                "bridge whose VLANs share one querier state"
+            )
+            self._emit(Remark(at_s=0.0, text=text))
+        for _ in range(_MAX_POLLS):
+            if not self._loop.poll():
+                break
+        vlans = [vlan for vlan in self._bridge_vlans if isinstance(vlan, EmulatedBridgeVlan)]
+        for vlan in vlans:
+            vlan._is_started = True
+            vlan._started_s = self._loop.now()
+            vlan._read()
+        for vlan in vlans:
+            EmulatedSwitch.start(vlan)
