@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import consequence, root_cause
+from multicast_harness.analysis.explanation._shared_querier import explain_pruning_without_queries
 from multicast_harness.analysis.explanation.bonds import last_failover
 from multicast_harness.analysis.explanation.hosts import (
     _answer_delay,
@@ -207,6 +208,9 @@ def _if_explained(event: str, reasons: Iterator[str]) -> Iterator[str]:
 
 def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator[str]:
     """Explain why no query has made the receiver report since ``since_s``."""
+    if shared := _pruned_for_another_querier(case, switch):
+        yield from shared
+        return
     queries = [query for query in case.queries(switch) if query.at_s >= since_s]
     if not queries:
         yield f"{case.receiver} does not report again until it is queried, and {_last_query(case, switch)}"
@@ -221,6 +225,13 @@ def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator
             f"{case.receiver} was queried at {format_time(last.at_s)} and may take up to "
             f"{seconds(response_s)} to answer"
         )
+
+
+def _pruned_for_another_querier(case: TracedDatagram, switch: str) -> tuple[str, ...]:
+    """Return the reasons if a bridge's shared querier state is the cause, and why the VLAN's queries ended."""
+    reasons = explain_pruning_without_queries(case, switch)
+    received = [query for query in case.queries(switch) if not query.sent] if reasons else []
+    return (*explain_no_query_since(case, switch, received[-1]), *reasons) if received else reasons
 
 
 def _last_query(case: TracedDatagram, switch: str) -> str:
@@ -245,6 +256,9 @@ def _not_renewed(case: TracedDatagram, switch: str, line: TableUpdate, interval_
     """Explain why no report renewed an entry in the interval before it aged out."""
     if unread := tuple(explain_unsupported_reports(case, switch, line.port)):
         yield from unread
+        return
+    if shared := _pruned_for_another_querier(case, switch):
+        yield from shared
         return
     renewed_s = line.at_s - interval_s
     since_s = max(renewed_s, 0.0)  # events before the scenario began have timestamp 0

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from multicast_harness.analysis.explanation._shared_querier import explain_untagged_queries
 from multicast_harness.analysis.explanation.network_state import NetworkState
 from multicast_harness.analysis.explanation.queriers import (
     explain_never_queried,
@@ -33,6 +34,8 @@ def explain_missing_queries(scene: NetworkState, host: str, dialect: Dialect, at
     switch = scene.hosts[host].switch
     if lost := tuple(lost_queries(case, switch, host)):
         return lost
+    if untagged := explain_untagged_queries(case, switch):
+        return (untagged,)
     queries = case.queries(switch)
     found = (
         explain_no_query_since(case, switch, queries[-1]) if queries else explain_never_queried(case, switch)

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import root_cause
+from multicast_harness.analysis.explanation._shared_querier import explain_untagged_queries
 from multicast_harness.analysis.explanation.network_state import Step
 from multicast_harness.analysis.explanation.path import path_between
 from multicast_harness.analysis.explanation.subject import TracedDatagram, link_effect
@@ -90,7 +91,7 @@ def describe_querier_change(case: TracedDatagram, device: str) -> str:
 
 def _queries_not_received(case: TracedDatagram, switch: str, device: str) -> Iterator[str]:
     """Explain why a switch does not receive the queries of a device that runs a querier."""
-    if why := explain_silent_querier(case, device):
+    if why := explain_untagged_queries(case, device, switch) or explain_silent_querier(case, device):
         yield why
         return
     yield root_cause(f"the queries from {device} do not reach {switch}")

@@ -10,13 +10,17 @@ from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import consequence, root_cause
+from multicast_harness.analysis.explanation._shared_querier import (
+    explain_lost_election,
+    explain_untagged_queries,
+)
 from multicast_harness.analysis.explanation.queriers import explain_never_queried, explain_no_query_since
 from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.analysis.explanation.versions import describe_unsupported_queries
 from multicast_harness.analysis.observations.causes import in_brackets
 from multicast_harness.analysis.observations.model import Igmp, TableUpdate
 from multicast_harness.analysis.observations.phrases import format_time
-from multicast_harness.net.protocols.causes import CauseKind
+from multicast_harness.net.protocols.causes import UNEXPLAINED, CauseKind
 from multicast_harness.plan.types.model import ActionKind, End
 from multicast_harness.scenario.source.duration import text as seconds
 
@@ -37,6 +41,15 @@ def _explain_removal(
     case: TracedDatagram, switch: str, line: TableUpdate, here: tuple[Igmp, ...]
 ) -> Iterator[str]:
     place, config = case.towards(switch, line.port), case.behaviour(switch)
+    aged = line.cause.kind is CauseKind.ROUTER_PORT_AGED or line.cause.kind in UNEXPLAINED
+    if (
+        aged
+        and here
+        and _is_recent(case, switch, here[-1])
+        and (why := explain_lost_election(case, switch, here[-1]))
+    ):
+        yield why
+        return
     if line.cause.kind is not CauseKind.ROUTER_PORT_AGED or config is None or not here:
         lost = f"port {place} on {switch} stopped being a router port at {format_time(line.at_s)}"
         yield consequence(f"{lost}{in_brackets(line.cause)}", statement=lost)
@@ -71,6 +84,12 @@ def _explain_removal(
     yield from explain_no_query_since(case, switch, last[-1])
 
 
+def _is_recent(case: TracedDatagram, switch: str, query: Igmp) -> bool:
+    """Return whether a router port that was learned from this query would still exist."""
+    config = case.behaviour(switch)
+    return config is not None and case.at_s - query.at_s < config.router_port_interval_s
+
+
 def _no_query_there(case: TracedDatagram, switch: str, port: str) -> Iterator[str]:
     queries = case.queries(switch)
     place = case.towards(switch, port)
@@ -79,6 +98,8 @@ def _no_query_there(case: TracedDatagram, switch: str, port: str) -> Iterator[st
         yield from explain_never_queried(case, switch)
         return
     last = queries[-1]
+    if last.sent and (untagged := explain_untagged_queries(case, switch, case.scene.peer(switch, port))):
+        yield untagged
     if last.sent:
         yield root_cause(
             f"{switch} is the querier itself and has never received a query on port {place}, so that port is "
@@ -120,6 +141,9 @@ def _queries_that_do_not_count(
             statement=f"the querier sends from {source}, and {switch} does not learn router ports from "
             "queries with that source address",
         )
+        return
+    if lost := explain_lost_election(case, switch, here[-1]):
+        yield lost
         return
     device = case.scene.device_with(here[-1].source)
     if device and config is not None and (unsupported := describe_unsupported_queries(case, switch, device)):

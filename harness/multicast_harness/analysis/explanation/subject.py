@@ -134,7 +134,7 @@ class TracedDatagram:
         config = self.behaviour(switch)
         if config is None or config.effective_querier() is not None:
             return False
-        last_s = max((query.at_s for query in self.queries(switch)), default=0.0)
+        last_s = max((query.at_s for query in self.bridge_queries(switch)), default=0.0)
         return self.at_s - last_s > config.other_querier_interval_s
 
     # --- switch logs ----------------------------------------------------------------------------------------
@@ -172,6 +172,16 @@ class TracedDatagram:
             and (port is None or event.port == port)
             and not (event.sent and self.scene.device_with(event.source) not in {"", switch})
         )
+
+    def bridge_queries(self, switch: str) -> tuple[Igmp, ...]:
+        """Like ``queries``, but include all VLANs that share their querier state with ``switch``."""
+        config = self.behaviour(switch)
+        if config is None or config.vlan_snooping:
+            return self.queries(switch)
+        group = self.scene.switches[switch].querier_group
+        vlans = (vlan.name for vlan in self.scene.plan.switches if vlan.querier_group == group)
+        queries = (query for vlan in vlans for query in self.queries(vlan))
+        return tuple(sorted(queries, key=lambda query: query.at_s))
 
     def messages_at(self, switch: str, port: str, start: str) -> tuple[Igmp, ...]:
         """Return the messages for the group received at a port. ``start`` is "report" or "leave".
