@@ -115,7 +115,7 @@ def _is_tagged(case: TracedDatagram, switch: str, port: str) -> bool:
 
 
 def _last_query_to_receiver(case: TracedDatagram, switch: str) -> float | None:
-    """Return the time of the last query that entered the receiver's VLAN between a switch and the receiver."""
+    """Return the time of the last query that entered the VLAN between a switch and the receiver."""
     times = []
     for link in path_between(case.scene, switch, case.receiver, case.at_s):
         device = link.near.device

@@ -228,7 +228,7 @@ def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator
 
 
 def _pruned_for_another_querier(case: TracedDatagram, switch: str) -> tuple[str, ...]:
-    """Return the reasons if a bridge's shared querier state is the cause, and why the VLAN's queries ended."""
+    """Return the reasons if a bridge's shared querier state is the cause, including why queries ended."""
     reasons = explain_pruning_without_queries(case, switch)
     received = [query for query in case.queries(switch) if not query.sent] if reasons else []
     return (*explain_no_query_since(case, switch, received[-1]), *reasons) if received else reasons

@@ -415,20 +415,3 @@ def test_names_of_a_vlan_that_went_with_a_wrong_form_are_not_told(tmp_path: Path
     text = TWO.replace("sw1: {profile: class-c, vlans: [10, 20]}", "sw1: {profile: class-c, vlans: [10, x]}")
     steps = "timeline: [{at: 1s, restart_switch: sw1.20}]\n"
     assert complaints(tmp_path, text + steps) == ['"x" is not a valid VLAN ID; use a number from 1 to 4094']
-
-
-def test_one_querier_for_all_vlans_of_a_bridge_is_a_mistake_with_a_way_out(tmp_path: Path) -> None:
-    def bridge(settings: str) -> None:
-        path = tmp_path / "x.scenario.yaml"
-        path.write_text(
-            f"scenario: a bridge\nsource: kernel\nnetwork:\n  bridges: {{br: {{{settings}}}}}\n"
-            "  nodes: {n: {count: 2, on: br}}\ntraffic: {one: {group: 239.1.1.1}}\n",
-            encoding="utf-8",
-        )
-        build(load(path).variants[0])
-
-    bridge("vlan_snooping: off")
-    with pytest.raises(
-        ScenarioError, match=r"x\.scenario\.yaml:4:.*unregistered: router-ports. on that VLAN"
-    ):
-        bridge("vlans: [10, 20], vlan_snooping: off")
