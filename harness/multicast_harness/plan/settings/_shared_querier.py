@@ -13,6 +13,7 @@ from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc
 from multicast_harness.plan.settings._switch_entry import SwitchEntry
 from multicast_harness.plan.settings.behaviour import SwitchConfiguration
+from multicast_harness.plan.types.by_protocol import ByProtocol
 from multicast_harness.plan.types.devices import PlanSwitch
 from multicast_harness.scenario.profiles import DataPlane
 from multicast_harness.scenario.switches import SwitchSettings
@@ -49,6 +50,17 @@ def _with_tags(switch: PlanSwitch, switches: tuple[PlanSwitch, ...]) -> PlanSwit
     others = (other for other in switches if other.chassis == switch.chassis and other is not switch)
     trunks = {port.name for other in others for port in other.ports} if switch.vlan != 1 else set()
     return replace(switch, ports=tuple(replace(port, tagged=port.name in trunks) for port in switch.ports))
+
+
+def with_shared_state(
+    configured: Mapping[str, ByProtocol[SwitchConfiguration]], switches: tuple[PlanSwitch, ...]
+) -> dict[str, ByProtocol[SwitchConfiguration]]:
+    """Return the configurations, from which MLD settings and steps are derived, with shared state marked."""
+    return dict(configured) | {
+        switch.name: configured[switch.name].each(lambda own: replace(own, behaviour=_shared(own.behaviour)))
+        for switch in switches
+        if switch.querier_group
+    }
 
 
 def _shared(behaviour: SnoopingConfig) -> SnoopingConfig:

@@ -30,8 +30,6 @@ class VlanSnoopingSteps:
         self._errors = errors
         self._inactive: dict[str, _Configured] = {}
         """The settings that the kernel keeps but does not use, for each domain that has been switched."""
-        for name in self._switches:
-            configured[name] = configured[name].each(lambda own: with_context(own, own, vlan_snooping=False))
 
     def shared(self, name: str) -> PlanSwitch | None:
         """Return the broadcast domain with this name if it currently shares its state, otherwise None."""

@@ -13,7 +13,7 @@ from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.device_names import chassis_of
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.settings._port_filters import apply_port_filters
-from multicast_harness.plan.settings._shared_querier import apply_shared_queriers
+from multicast_harness.plan.settings._shared_querier import apply_shared_queriers, with_shared_state
 from multicast_harness.plan.settings._switch_entry import SwitchEntry
 from multicast_harness.plan.settings.behaviour import (
     NO_ADDRESS,
@@ -144,8 +144,8 @@ def plan_network(
         aggregates=tuple(_aggregates(devices, hosts, links) if model is None else wiring.aggregates),
         impaired=impaired_at_start(network, names, hosts, links, bonds, mistakes),
         tree=settings,
-        configured=configured,
         warnings=(*warnings, *_unplugged(switches, ports_of, wiring)),
+        configured=with_shared_state(configured, refined),
         complete=len(mistakes) == 0,
         wiring=wiring,
     )

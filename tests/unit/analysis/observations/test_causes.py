@@ -42,6 +42,8 @@ FORMAT_1 = {
     "snooping switched on": Cause(kind=CauseKind.SNOOPING_SWITCHED_ON),
     "snooping switched off": Cause(kind=CauseKind.SNOOPING_SWITCHED_OFF),
     "more groups than the table holds: snooping is off": Cause(kind=CauseKind.TABLE_OVERFLOWED),
+    "per-VLAN snooping changed": Cause(kind=CauseKind.VLAN_SNOOPING_CHANGED),
+    "query from 10.77.255.1 via VLAN 10": Cause(kind=CauseKind.QUERY, address="10.77.255.1", vlan=10),
     "configured": Cause(kind=CauseKind.CONFIGURED),
     "port p2 down": Cause(kind=CauseKind.PORT_DOWN, port="p2"),
     "port ge-0/0/1 up": Cause(kind=CauseKind.PORT_UP, port="ge-0/0/1"),
