@@ -38,18 +38,10 @@ def apply_shared_queriers(
     # An entry with a count has several chassis but one location.
     for switch in {entries[chassis].loc: switch for chassis, switch in groups.items()}.values():
         _validate(switch, entries[switch.chassis], errors)
-    switches = tuple(_with_tags(switch, switches) if switch.querier_group else switch for switch in switches)
     return tuple(
         replace(switch, behaviour=switch.behaviour.each(_shared)) if switch.querier_group else switch
         for switch in switches
     )
-
-
-def _with_tags(switch: PlanSwitch, switches: tuple[PlanSwitch, ...]) -> PlanSwitch:
-    """Mark the ports that carry several VLANs as tagged, except in the native VLAN 1."""
-    others = (other for other in switches if other.chassis == switch.chassis and other is not switch)
-    trunks = {port.name for other in others for port in other.ports} if switch.vlan != 1 else set()
-    return replace(switch, ports=tuple(replace(port, tagged=port.name in trunks) for port in switch.ports))
 
 
 def with_shared_state(
