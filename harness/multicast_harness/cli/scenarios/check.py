@@ -14,11 +14,14 @@ from multicast_harness.engine.runner import backends
 from multicast_harness.engine.runner.limit_locations import check_supported
 from multicast_harness.errors import ExitCode, Problem, ScenarioError
 from multicast_harness.plan.build import build_all
+from multicast_harness.plan.types._disconnections import DisconnectionKind
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.text._assumptions import block, counted
 from multicast_harness.scenario.profiles import Profile
 from multicast_harness.scenario.profiles import loader as profiles
 
+_MAX_FAULTS_SHOWN = 6
+_VLAN_BOUNDARIES = frozenset({DisconnectionKind.VLAN_MISSING, DisconnectionKind.VLAN_NOT_ALLOWED})
 _MAX_UNVERIFIED_SHOWN = 6
 """A longer list of unverified values would drown out the other warnings."""
 _EXAMPLES = """Validate scenario files and report every error with its line and column.
@@ -55,6 +58,7 @@ def command(paths: tuple[Path, ...], backend: str, quiet: bool, all_assumptions:
         if not quiet:
             names = ", ".join(plan.variant for plan in plans)
             click.echo(f"{file}: ok ({names})")
+            _print_disconnections(plans)
             _print_assumptions(plans, show_all=all_assumptions)
             warn(plans)
             for name, profile in _profiles(file, plans):
@@ -64,6 +68,22 @@ def command(paths: tuple[Path, ...], backend: str, quiet: bool, all_assumptions:
     if problems:
         raise ScenarioError(tuple(problems))
     return ExitCode.PASSED if found else ExitCode.NOTHING
+
+
+def _print_disconnections(plans: tuple[Plan, ...]) -> None:
+    """Print the port and VLAN faults of each variant. A VLAN that merely ends at a trunk is not a fault."""
+    for plan in plans:
+        hosts = {host.name for host in plan.hosts}
+        vlans = {(switch.chassis, switch.vlan) for switch in plan.switches}
+        faults = dict.fromkeys(
+            str(fault)
+            for fault in plan.disconnections
+            if fault.kind not in _VLAN_BOUNDARIES or fault.peer in hosts or (fault.peer, fault.vlan) in vlans
+        )
+        for text in list(faults)[:_MAX_FAULTS_SHOWN]:
+            click.echo(f"    {plan.variant}: {text}")
+        if len(faults) > _MAX_FAULTS_SHOWN:
+            click.echo(f"    {plan.variant}: and {len(faults) - _MAX_FAULTS_SHOWN} more; see mcast plan")
 
 
 def _print_assumptions(plans: tuple[Plan, ...], *, show_all: bool) -> None:

@@ -115,18 +115,16 @@ def resolve_captures(plan: Plan, captures: tuple[tuple[str, str], ...]) -> tuple
 
     Raises BadParameter if the plan has no such port.
     """
-    ports = [(switch, port.name) for switch in plan.switches for port in switch.ports]
+    ports = [(switch, port) for switch in plan.switches for port in switch.ports]
     found: dict[tuple[str, str], None] = {}
     for name, port in captures:
-        own = [
-            (switch.name, port_name)
-            for switch, port_name in ports
-            if port_name == port and name in {switch.name, switch.chassis}
-        ]
+        of_switch = [(switch.name, each) for switch, each in ports if name in {switch.name, switch.chassis}]
+        own = [(switch, each.name) for switch, each in of_switch if port in {each.label, *each.members}]
+        own = own or [(switch, each.name) for switch, each in of_switch if port == each.name]
         if not own:
             known = (
-                f"{owner}:{port_name}"
-                for switch, port_name in ports
+                f"{owner}:{each.label or each.name}"
+                for switch, each in ports
                 for owner in (switch.name, switch.chassis)
             )
             guess = closest(f"{name}:{port}", dict.fromkeys(known))

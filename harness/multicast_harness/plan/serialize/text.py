@@ -27,6 +27,7 @@ from multicast_harness.net.protocols.snooping_config import (
 )
 from multicast_harness.plan.serialize.keys import to_keys
 from multicast_harness.plan.settings.behaviour import describe_port_groups, describe_rate_limits
+from multicast_harness.plan.topology.port_names import with_labels
 from multicast_harness.plan.types._conditional import without_folder
 from multicast_harness.plan.types.model import (
     Cast,
@@ -117,7 +118,7 @@ def _lines(plan: Plan) -> Iterator[str]:
         yield f"  model and kernel may diverge: {plan.quirk}"
     for switch in plan.switches:
         yield ""
-        yield from _switch(switch, plan.speed)
+        yield from _switch(switch, plan)
     yield ""
     yield "hosts"
     for host in plan.hosts:
@@ -129,6 +130,9 @@ def _lines(plan: Plan) -> Iterator[str]:
     if plan.links:
         yield "links"
     yield from (f"  {line}" for line in _links(plan))
+    if plan.disconnections:
+        yield "disconnections"
+    yield from dict.fromkeys(f"  {disconnection}" for disconnection in plan.disconnections)
     yield from _impairments(plan)
     yield "traffic"
     for stream in plan.streams:
@@ -150,27 +154,36 @@ def _impairments(plan: Plan) -> Iterator[str]:
     if plan.impaired:
         yield "impairments"
     for impaired in plan.impaired:
+        device = impaired.end.device
         for impairment in impaired.impairments:
-            yield f"  from {impaired.end.device}:{impaired.end.port}: {impairment}"
+            yield f"  from {device}:{plan.port_label(device, impaired.end.port)}: {impairment}"
 
 
-def _switch(switch: PlanSwitch, speed: float) -> Iterator[str]:
+def _switch(switch: PlanSwitch, plan: Plan) -> Iterator[str]:
     if switch.is_bond:
         yield f"{switch.name}: {switch.title}"
-        yield from _ports(switch)
+        yield from _ports(switch, plan)
         return
     vlan = "" if switch.vlan is None else f"VLAN {switch.vlan} of {switch.chassis}, "
     yield f"{switch.name}: {vlan}{switch.title} ({switch.profile}, {switch.data_plane.words})"
     yield f"  {switch.address}  {switch.mac}  MTU {switch.mtu}"
     for behaviour in switch.behaviour.values():
-        yield from _protocol(behaviour, speed)
-    yield from _ports(switch)
+        yield from (with_labels(line, switch.ports) for line in _protocol(behaviour, plan.speed))
+    yield from _ports(switch, plan)
 
 
-def _ports(switch: PlanSwitch) -> Iterator[str]:
+def _ports(switch: PlanSwitch, plan: Plan) -> Iterator[str]:
+    width = max([5, *(len(port.label) for port in switch.ports)])
     for port in switch.ports:
-        state = "" if port.up else ", down"
-        yield f"  {port.name:<5} {port.mac}  {port.peer} {port.peer_port}, MTU {port.mtu}{state}"
+        words = [f"{port.peer} {plan.port_label(port.peer, port.peer_port)}", f"MTU {port.mtu}"]
+        if port.tagged:
+            words.append("tagged")
+        if port.members:
+            words.append(f"{f'LACP {port.lacp}' if port.lacp else 'static'} ({' '.join(port.members)})")
+        if not port.up:
+            words.append("down")
+        line = f" ({port.line})" if port.line else ""
+        yield f"  {port.label or port.name:<{width}} {port.mac}  {', '.join(words)}{line}"
 
 
 _STATES = {
@@ -189,7 +202,7 @@ def _links(plan: Plan) -> Iterator[str]:
     switches = {switch.name: switch for switch in plan.switches}
     cables: dict[tuple[str, str, str], list[PlanLink]] = {}
     for link in plan.links:
-        a, b = (f"{switches[name].chassis}:{port}" for name, port in (link.a, link.b))
+        a, b = (f"{switches[name].chassis}:{plan.port_label(name, port)}" for name, port in (link.a, link.b))
         state = "" if link.carries else f", {_STATES[link.up, link.blocked]}"
         cables.setdefault((a, b, state), []).append(link)
     for (a, b, state), lanes in cables.items():
@@ -199,7 +212,7 @@ def _links(plan: Plan) -> Iterator[str]:
             word = "VLAN" if len(vlans) == 1 else "VLANs"
             carried = "" if vlans == [None] else f", {word} {' '.join(map(str, vlans))}"
         else:
-            carried = f", connects {first.a[0]} and {first.b[0]}"
+            carried = f", connects {', '.join(f'{lane.a[0]} and {lane.b[0]}' for lane in lanes)}"
         mtu = f"{first.mtu}" if first.mtu == first.b_mtu else f"{first.mtu} and {first.b_mtu}"
         yield f"{a} - {b}{carried}, MTU {mtu}{state}"
 
@@ -317,7 +330,8 @@ def _timer(interval_s: float, speed: float) -> str:
 
 def _host(host: PlanHost, plan: Plan) -> Iterator[str]:
     """Yield a line for the host, and one for each of its queriers and emulated state machines."""
-    words = [f"{host.name:<8} {host.address!s:<15} {host.mac}  {host.switch}:{host.port}, MTU {host.mtu}"]
+    port = plan.port_label(host.switch, host.port)
+    words = [f"{host.name:<8} {host.address!s:<15} {host.mac}  {host.switch}:{port}, MTU {host.mtu}"]
     if host.bond:
         words.append(host.bond)
     if not host.up:

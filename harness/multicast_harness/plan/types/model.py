@@ -192,6 +192,10 @@ class Plan:
         """Return a switch by name. Raises KeyError if it does not exist."""
         return self._switches[name]
 
+    def port_label(self, device: str, port: str) -> str:
+        """Return the configured name of a device's port, or ``port`` itself if it has none."""
+        return self._labels.get((device, port), port)
+
     def stream(self, number: int) -> PlanStream:
         """Return a stream by its on-the-wire number. Raises KeyError if it does not exist."""
         return self._streams[number]
@@ -203,6 +207,11 @@ class Plan:
             if self._switches[link.a[0]].is_bond:
                 found[link.a[0]] = (*found.get(link.a[0], ()), link)
         return found
+
+    @cached_property
+    def _labels(self) -> dict[tuple[str, str], str]:
+        ports = ((switch.name, port) for switch in self.switches for port in switch.ports)
+        return {(switch, port.name): port.label for switch, port in ports if port.label}
 
     @cached_property
     def _hosts(self) -> dict[str, PlanHost]:

@@ -64,9 +64,8 @@ def devices_of(plan: Plan, most_nodes: int = MAX_NODES) -> Network:
     owners = {switch.name: _owner(switch) for switch in plan.switches}
     switches = _switches(plan)
     hosts = tuple(_hosts(plan))
-    network = Network(
-        devices=(*switches, *hosts), cables=(*_trunks(plan, owners), *_host_links(plan, owners))
-    )
+    cables = (*_trunks(plan, owners), *_host_links(plan, owners))
+    network = Network(devices=(*switches, *hosts), cables=(*cables, *_inactive_links(plan, cables)))
     return network if len(hosts) <= most_nodes else _merge_similar(network)
 
 
@@ -76,10 +75,9 @@ def _owner(switch: PlanSwitch) -> str:
 
 def _switches(plan: Plan) -> Iterator[Device]:
     chassis: dict[str, list[PlanSwitch]] = {}
-    bonds = {owner_of(switch.name): switch.name for switch in plan.switches if switch.is_bond}
+    bonds: dict[str, list[PlanSwitch]] = {}
     for switch in plan.switches:
-        if not switch.is_bond:
-            chassis.setdefault(switch.chassis, []).append(switch)
+        (bonds if switch.is_bond else chassis).setdefault(_owner(switch), []).append(switch)
     overlays = {vxlan.name: vxlan for vxlan in plan.vxlans}
     for name, vlans in chassis.items():
         overlay = overlays.get(name)
@@ -89,7 +87,7 @@ def _switches(plan: Plan) -> Iterator[Device]:
             name=name,
             kind=BoxKind.SWITCH,
             lines=(name, detail, *_querier_of(vlans)),
-            names=(*names, bonds[name]) if name in bonds else names,
+            names=(*names, *(bond.name for bond in bonds.get(name, ()))),
         )
 
 
@@ -138,18 +136,33 @@ def _trunks(plan: Plan, owners: dict[str, str]) -> Iterator[Link]:
             cables.setdefault((a, b), []).append(link)
     for (a, b), links in cables.items():
         pairs = [(plan.switch(link.a[0]).vlan, plan.switch(link.b[0]).vlan) for link in links]
-        if all(near == other for near, other in pairs):
-            carried = _vlans(near for near, _ in pairs)
-        else:
-            carried = f"connects {links[0].a[0]} and {links[0].b[0]}"
+        carried = [_vlans(near for near, other in pairs if near == other)]
+        carried += (
+            f"connects {link.a[0]} and {link.b[0]}"
+            for link, (near, other) in zip(links, pairs, strict=True)
+            if near != other
+        )
+        a_port, b_port = (plan.port_label(*end) for end in (links[0].a, links[0].b))
         yield Link(
             a=a[0],
             b=b[0],
-            ports=("" if plan.switch(links[0].a[0]).is_bond else a[1], b[1]),
-            notes=tuple(filter(None, (carried, _state(links)))),
+            ports=("" if plan.switch(links[0].a[0]).is_bond else a_port, b_port),
+            notes=tuple(filter(None, (*carried, _state(links)))),
             ends=tuple(end for link in links for end in (link.a, link.b)),
             up=any(link.carries for link in links),
         )
+
+
+def _inactive_links(plan: Plan, drawn: Iterable[Link]) -> Iterator[Link]:
+    """Yield the links between switches that carry no VLAN at all, and so are not among the plan's links."""
+    switches = {switch.chassis for switch in plan.switches}
+    joined = {frozenset((cable.a, cable.b)) for cable in drawn}
+    for fault in plan.disconnections:
+        ends = (plan.switch(fault.domain).chassis, fault.peer)
+        if fault.peer in switches and frozenset(ends) not in joined:
+            joined.add(frozenset(ends))
+            a_port, b_port = (fault.port if end == fault.chassis else "" for end in ends)
+            yield Link(a=ends[0], b=ends[1], ports=(a_port, b_port), notes=("inactive",), ends=(), up=False)
 
 
 def _state(links: list[PlanLink]) -> str:
@@ -170,7 +183,7 @@ def _host_links(plan: Plan, owners: dict[str, str]) -> Iterator[Link]:
         yield Link(
             a=owners[host.switch],
             b=host.node or host.name,
-            ports=(host.port, interface),
+            ports=(plan.port_label(host.switch, host.port), interface),
             notes=() if host.up else ("down",),
             ends=((host.switch, host.port), (host.name, "eth0")),
             up=host.up,
