@@ -61,6 +61,7 @@ DERIVED = {
 
 PER_PORT = {
     "native_tagged": "tagging of the native VLAN is not modelled",
+    "negotiated_mode": "the port has trunk settings but no mode, and trunk negotiation is not modelled",
     "untagged_vlans": "several untagged VLANs on one port are not modelled",
 }
 """Port settings that result from several used lines together. A draft reports them for the ports it uses."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import fields
+from dataclasses import asdict, fields
 
 from multicast_harness.ingest.configs.base.model import (
     Bridge,
@@ -46,6 +46,10 @@ def device_data(device: Device) -> _DATA:
         "routed": [_routed(interface) for interface in device.routed.values()],
         "ports": [_port(port, "port") for port in device.ports.values()],
         "lags": [_port(lag, "lag") for lag in device.lags.values()],
+        "mlag_domain": device.mlag_domain,
+        "stack_members": format_ranges(device.stack_members),
+        "acls": {name: [_without_empty(asdict(entry)) for entry in acl] for name, acl in device.acls.items()}
+        or None,
         "bridges": [_bridge(bridge) for bridge in device.bridges.values()],
         "vlan_ifs": [
             _without_empty({"if": interface.name, "vlan": interface.vlan, "over": interface.over})
@@ -102,6 +106,8 @@ def _vlan(vlan: Vlan) -> _DATA:
             "down": vlan.is_down,
             "tagged": format_port_list(vlan.tagged),
             "untagged": format_port_list(vlan.untagged),
+            "private": vlan.private,
+            "primary": vlan.primary,
         }
     )
 
@@ -113,6 +119,8 @@ def _routed(interface: RoutedInterface) -> _DATA:
         "address": interface.address,
         "vrf": interface.vrf,
         "down": interface.is_down,
+        "acl_in": interface.acl_in,
+        "acl_out": interface.acl_out,
     }
     asks = {
         "querier": "enabled" if interface.is_igmp_querier else "",
@@ -141,10 +149,25 @@ def _port(port: Port, kind: str) -> _DATA:
             "mtu": port.mtu,
             "down": port.is_down,
             **({"lag": port.lag} if kind == "port" else {}),
+            **_port_features(port),
             **_settings(port.settings),
             "to": port.description,
         }
     )
+
+
+def _port_features(port: Port) -> _DATA:
+    return {
+        "lacp": "passive" if port.lacp == "passive" else "",
+        "mlag": port.mlag,
+        "peer_link": port.is_peer_link,
+        "tagged_only": port.is_tagged_only,
+        "protected": port.protected,
+        "promiscuous": port.promiscuous,
+        "acl_in": port.acl_in,
+        "acl_out": port.acl_out,
+        "refused_groups": list(port.refused_groups),
+    }
 
 
 def _bridge(bridge: Bridge) -> _DATA:

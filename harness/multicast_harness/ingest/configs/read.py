@@ -30,6 +30,7 @@ from multicast_harness.ingest.configs.switches import (
     procurve,
     routeros,
 )
+from multicast_harness.ingest.configs.switches._port_model import complete_port_model
 from multicast_harness.ingest.outputs.base.text import Line, numbered_lines, parse_prompt
 
 PLATFORMS: tuple[Platform, ...] = (
@@ -117,8 +118,11 @@ def _read_lines(lines: Sequence[Line], source: str, platform: str) -> Configurat
     ledger = LineCoverage(source=source, lines=lines)
     found.read(ledger, device)
     if found.profile:
+        index = complete_port_model(device, ledger)
         report_unmodelled(device, ledger)
+        index.mark_claimed()
         classify(ledger)
+        index.mark_definitions()
     device.host = device.host or _prompted(lines)
     for lag in device.lags.values():
         members = (device.ports[name].description for name in lag.members if name in device.ports)

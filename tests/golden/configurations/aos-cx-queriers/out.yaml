@@ -83,6 +83,7 @@ device:
     mode: static
     port_mode: access
     vlan: 44
+    mlag: 20
     multi_chassis: enabled
 lines:
   used:

@@ -68,7 +68,9 @@ device:
     port_mode: trunk
     native: 1
     allowed: 44-46
+    mlag: 1
     multi_chassis: enabled
+  mlag_domain: vsx
 lines:
   used:
   - '1: ! Product Name           : JL660A 6300M 24G'

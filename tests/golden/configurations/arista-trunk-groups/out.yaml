@@ -70,6 +70,7 @@ device:
     mode: lacp
     port_mode: trunk
     allowed: 44,50-52
+    mlag: 1
     multi_chassis: enabled
     to: core
   - lag: Port-Channel1000

@@ -56,6 +56,7 @@ device:
   - port: GigabitEthernet1/0/1
     mode: access
     vlan: 44
+    acl_in: FILTER
     voice_vlan: 50
     to: pve1
   - port: GigabitEthernet1/0/23
@@ -67,6 +68,13 @@ device:
     mode: lacp
     port_mode: trunk
     allowed: 44,50-52
+  acls:
+    FILTER:
+    - action: deny
+      protocol: igmp
+      line: 69
+    - action: permit
+      line: 70
 lines:
   used:
   - '5: version 15.0'

@@ -54,7 +54,6 @@ lines:
   - '29: interface GigabitEthernet0/23'
   - '30: description rack5-top Gi0/23'
   - '31: switchport trunk allowed vlan 30,44'
-  - '32: switchport trunk allowed vlan add 50-52'
   - '33: switchport mode trunk'
   - '34: channel-group 1 mode active'
   - '36: interface Vlan44'
@@ -62,3 +61,4 @@ lines:
   - '38: ip pim sparse-dense-mode'
   not understood:
   - '27: storm-control multicast level 1.00'
+  - '32: switchport trunk allowed vlan add 50-52'

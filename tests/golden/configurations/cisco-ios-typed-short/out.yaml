@@ -32,7 +32,8 @@ device:
   - lag: Port-channel1
     members: TenGigabitEthernet1/1/1
     mode: lacp
-    port_mode: default
+    port_mode: trunk
+    allowed: 10,20
 lines:
   used:
   - '2: int range gi1/0/1 - 2'

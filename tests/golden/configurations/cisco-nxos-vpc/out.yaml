@@ -66,6 +66,7 @@ device:
     port_mode: trunk
     allowed: '44'
     mtu: 9216
+    mlag: 11
     multi_chassis: enabled
     to: pve1
 lines:
@@ -100,7 +101,6 @@ lines:
   - '37: interface Ethernet1/1'
   - '38: description pve1'
   - '39: switchport'
-  - '40: switchport access vlan 44'
   - '41: mtu 9216'
   - '42: channel-group 11 mode active'
   - '43: no shutdown'
@@ -115,3 +115,4 @@ lines:
   - '57: mtu 9216'
   not understood:
   - '35: vpc 11'
+  - '40: switchport access vlan 44'

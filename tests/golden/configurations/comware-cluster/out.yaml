@@ -136,7 +136,6 @@ lines:
   - '71: port link-mode bridge'
   - '72: port link-type trunk'
   - '73: undo port trunk permit vlan 1'
-  - '74: port trunk permit vlan 44 to 45'
   - '75: port link-aggregation group 1'
   - '77: interface Ten-GigabitEthernet1/0/50'
   - '78: port link-mode route'
@@ -146,3 +145,4 @@ lines:
   not understood:
   - '12: entry-limit 500'
   - '59: multicast-suppression 5'
+  - '74: port trunk permit vlan 44 to 45'

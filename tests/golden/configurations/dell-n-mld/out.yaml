@@ -40,6 +40,7 @@ device:
   - port: Gi1/0/2
     mode: general
     allowed: 20,44
+    tagged_only: true
   - port: Te1/0/1
     mode: member
     lag: port-channel 1

@@ -33,6 +33,12 @@ device:
   - port: ethernet1/1/51
     mode: member
     lag: port-channel51
+  - port: ethernet1/1/53
+    mode: member
+    lag: port-channel1000
+  - port: ethernet1/1/54
+    mode: member
+    lag: port-channel1000
   lags:
   - lag: port-channel51
     members: ethernet1/1/51
@@ -41,7 +47,14 @@ device:
     native: 1
     allowed: 44-45
     mtu: 9216
+    mlag: 51
     multi_chassis: enabled
+  - lag: port-channel1000
+    members: ethernet1/1/53, ethernet1/1/54
+    mode: static
+    port_mode: default
+    peer_link: true
+  mlag_domain: '1'
 lines:
   used:
   - '1: ! Version 10.5.4.0'

@@ -47,6 +47,7 @@ device:
     native: 1
     allowed: 44,50-60
     mtu: 9216
+    mlag: 10
     multi_chassis: enabled
     to: to core
 lines:

@@ -94,6 +94,7 @@ device:
     allowed: 44-45
     name: to-core
     to: core
+  stack_members: '1'
 lines:
   used:
   - '3: ver 08.0.95mT213'

@@ -55,6 +55,7 @@ device:
   - port: 1/0/48
     mode: trunk
     allowed: 20,44
+    tagged_only: true
     to: uplink
   - port: 1/0/2
     mode: member

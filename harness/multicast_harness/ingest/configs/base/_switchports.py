@@ -5,15 +5,19 @@ from __future__ import annotations
 from dataclasses import replace
 
 from multicast_harness.ingest.configs.base.model import Device, Port
-from multicast_harness.ingest.configs.base.vlan_ranges import ranges, vlans
+from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges, vlans
 
 DEFAULT_VLAN = 1
 _NATIVE_IS_OPTIONAL = frozenset(
     {"junos", "junos-els", "procurve", "fastiron", "netiron", "dell-os9", "routeros"}
 )
 """Platforms on which a trunk has no untagged VLAN unless one is configured."""
-_NATIVE_IS_ALLOWED = frozenset({"routeros", "dell-os10"})
+_NATIVE_IS_ALLOWED = frozenset({"routeros", "dell-os10", "junos", "cisco-sg"})
 """Platforms on which a trunk carries its untagged VLAN even if the VLAN list omits it."""
+_ACCESS_BY_DEFAULT = frozenset({"cisco-nxos", "arista-eos"})
+"""Platforms on which trunk settings have no effect until the mode is set."""
+_PEER_LINK_CARRIES_ALL = frozenset({"dell-os9", "dell-os10", "huawei"})
+_ACCESS_MODES = frozenset({"access", "private-vlan", "dot1q-tunnel"})
 
 
 def switchports(device: Device) -> dict[str, Port]:
@@ -24,9 +28,10 @@ def switchports(device: Device) -> dict[str, Port]:
     size of the largest IP packet.
     """
     found = {name: _resolve(device, port) for name, port in (*device.ports.items(), *device.lags.items())}
-    for name, routed in device.routed.items():
+    for routed in device.routed.values():
         if routed.vlan is None and "mode" in routed.lines:
-            port = found.setdefault(name, Port(name=name, mtu=device.longest_packet()))
+            name = routed.name.removesuffix(".0")
+            port = found.setdefault(name, Port(name=name, mtu=device.max_packet_size()))
             port.mode = "member" if port.lag else "routed"
             port.vlan, port.native, port.allowed = None, None, ""
             port.is_down, port.description = routed.is_down, routed.description or port.description
@@ -34,21 +39,51 @@ def switchports(device: Device) -> dict[str, Port]:
     return found
 
 
+def forwards_vlan(port: Port, vlan: int) -> bool:
+    """Return whether a port from ``switchports`` is a tagged or untagged member of a VLAN."""
+    if port.mode == "trunk":
+        return port.allowed == "all" or vlan in (vlans(port.allowed) or ())
+    return port.vlan == vlan
+
+
 def _resolve(device: Device, written: Port) -> Port:
-    port = replace(written, mtu=device.longest_packet(written), lines=dict(written.lines))
+    port = replace(written, mtu=device.max_packet_size(written), lines=dict(written.lines))
     if written.mtu is None and "mtu" in device.lines:
         port.lines.setdefault("mtu", device.lines["mtu"])
-    if port.members and not port.lacp:
-        port.lacp = {"lacp": "active", "static": "off"}.get(port.bundling, "")
+    if port.mode == "default" and not (port.vlan or port.native or port.allowed):
+        _fill_unconfigured(device, port)
+    is_implied = port.mode in {"default", "dynamic"}
+    is_access = port.vlan or not port.allowed or device.platform in _ACCESS_BY_DEFAULT
     if port.lag or port.mode in {"routed", "monitor"}:
         port.mode = "member" if port.lag else port.mode
         port.vlan, port.native, port.allowed = None, None, ""
-    elif port.mode == "access" or (port.mode == "default" and (port.vlan or not port.allowed)):
+    elif port.mode in _ACCESS_MODES or (is_implied and is_access):
         port.mode, port.vlan, port.native, port.allowed = "access", port.vlan or DEFAULT_VLAN, None, ""
     else:
-        port.mode, port.vlan, port.allowed = "trunk", None, port.allowed or "all"
-        if port.native is None and device.platform not in _NATIVE_IS_OPTIONAL:
-            port.native = DEFAULT_VLAN
-        if port.native and port.allowed != "all" and device.platform in _NATIVE_IS_ALLOWED:
-            port.allowed = ranges((*(vlans(port.allowed) or ()), port.native))
+        _resolve_trunk(device, port)
     return port
+
+
+def _fill_unconfigured(device: Device, port: Port) -> None:
+    """Give a port without VLAN settings those that follow from its role."""
+    is_transparent = any(
+        port.name in bridge.ports and not bridge.vlan_aware for bridge in device.bridges.values()
+    )
+    if is_transparent or (port.is_peer_link and device.platform in _PEER_LINK_CARRIES_ALL):
+        port.mode, port.native, port.allowed = "trunk", DEFAULT_VLAN, "all"
+    elif device.platform == "routeros" and port.mode == "default" and device.bridges:
+        port.mode, port.allowed = "trunk", "none"  # it admits only tagged frames and is in no VLAN
+
+
+def _resolve_trunk(device: Device, port: Port) -> None:
+    port.mode, port.vlan = "trunk", None
+    if not port.allowed and device.platform == "dell-os10":
+        port.allowed = "none"
+    elif port.allowed != "none" and vlans(port.allowed) is None:
+        port.allowed = "all"  # not restricted, or by a line that is already marked as not understood
+    if port.native is None and device.platform not in _NATIVE_IS_OPTIONAL:
+        port.native = DEFAULT_VLAN
+    if port.native and port.allowed != "all" and device.platform in _NATIVE_IS_ALLOWED:
+        port.allowed = format_ranges((*(vlans(port.allowed) or ()), port.native))
+    if port.is_tagged_only or port.settings.get("native_tagged"):
+        port.native = None

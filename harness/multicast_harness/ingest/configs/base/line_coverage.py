@@ -76,6 +76,8 @@ class LineCoverage:
 
     def mark_used(self, line: Line, note: str = "") -> None:
         """Mark a line as used. ``note`` explains its effect if that is not obvious."""
+        if self._fates.get(line.number, LineStatus.USED) is not LineStatus.USED:
+            self._notes.pop(line.number, None)
         self._fates[line.number] = LineStatus.USED
         if note:
             self._notes[line.number] = note

@@ -81,7 +81,7 @@ class Vlan:
     primary: int | None = None
     """The primary VLAN of an isolated or community VLAN."""
     lines: _Lines = field(default_factory=dict, compare=False)
-    """The lines of ``vlan`` (the declaration), ``state`` and ``private``."""
+    """The lines of ``vlan`` (the declaration), ``state``, ``private``, ``tagged`` and ``untagged``."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -190,6 +190,8 @@ class Port:
     mlag: int | None = None
     """The identifier that a LAG shares with its counterpart on the MLAG, vPC, VLT or VSX peer."""
     is_peer_link: bool = False
+    is_tagged_only: bool = False
+    """Whether a trunk drops untagged frames."""
     protected: bool = False
     """Whether the port exchanges no traffic with the other protected ports of the switch."""
     promiscuous: bool = False

@@ -88,7 +88,10 @@ def derive_port_vlans(device: Device) -> None:
             _add(device, name)
     for port in (*device.ports.values(), *device.lags.values()):
         if port.mode == "default":
-            _carry(port, tagged.get(port.name, ()), untagged.get(port.name, ()))
+            # Older releases list the members of a LAG instead of the LAG.
+            names = (name for name in (port.name, *port.members) if name in tagged or name in untagged)
+            name = next(names, port.name)
+            _carry(port, tagged.get(name, ()), untagged.get(name, ()))
 
 
 def _add(device: Device, name: str) -> None:

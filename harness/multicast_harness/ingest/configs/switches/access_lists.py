@@ -43,6 +43,8 @@ def _rule(words: Sequence[str]) -> Sequence[str]:
 
 def _passes(rules: Sequence[Sequence[str]], protocol: str) -> bool:
     for action, *words in rules:
+        if action == "deny" and words and (words[0] == "host" or is_address(words[0].partition("/")[0])):
+            return False  # a standard list drops all traffic of this source
         if not words or words[0] not in _PROTOCOLS[protocol] | {_ANY}:
             continue
         if action == "permit" and words in ([_ANY], [words[0], _ANY, _ANY]):

@@ -309,25 +309,30 @@ def _interface(device: Device, name: str, children: Sequence[Statement], ledger:
     name = _expand_abbreviations(name)
     if (lag := _LAG.match(name)) is not None:
         name = device.lag(_lag(device, lag[1])).name
-    if _is_routed(name, children):
+    if _is_routed(name, children, was_routed=name in device.routed):
+        if (old := device.ports.get(name)) is not None and not old.lag:
+            del device.ports[name]
+            device.routed[name] = RoutedInterface(name=name, is_down=old.is_down, description=old.description)
         _routed(device, name, children, ledger)
         return device.routed[name].subject
     port = device.lag(name) if lag is not None else device.port(name)
+    if (routed := device.routed.pop(name, None)) is not None:
+        port.is_down, port.description = routed.is_down, routed.description
     for child in children:
         if _of_port(device, port, child):
             ledger.mark_used(child.line)
     return name
 
 
-def _is_routed(name: str, children: Sequence[Statement]) -> bool:
+def _is_routed(name: str, children: Sequence[Statement], *, was_routed: bool) -> bool:
     """Return whether an interface is a layer 3 interface, based on its name or its settings."""
     if _SVI.match(name) or _LAYER3_INTERFACE.match(name) or _SUBINTERFACE.search(name):
         return True
-    for child in children:
+    for child in reversed(children):
         if child.words == ("switchport",):
             return child.is_no
     has_address = any(child.begins("ip", "address") for child in children)
-    return has_address and not any(child.begins("switchport") for child in children)
+    return (has_address or was_routed) and not any(child.begins("switchport") for child in children)
 
 
 def _routed(device: Device, name: str, children: Iterable[Statement], ledger: LineCoverage) -> None:
@@ -351,8 +356,8 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
         case ("channel-group", number, *mode) if not child.is_no:
             interfaces.add_to_lag(device, port, _lag(device, number), "lacp" if _is_lacp(mode) else "static")
-        case ("channel-group", *_) if not port.lag:
-            pass
+        case ("channel-group", *_):
+            interfaces.remove_from_lag(device, port)
         case ("vpc" | "mlag", number) if number.isdecimal():
             port.settings["multi_chassis"] = not child.is_no
         case ("storm-control", "action", action, *_) if not child.is_no:
@@ -373,7 +378,7 @@ def _lag(device: Device, number: str) -> str:
 
 
 def _is_lacp(mode: Sequence[str]) -> bool:
-    return mode[:1] == ["mode"] and mode[1:2] != ["on"]
+    return "mode" in mode and "on" not in mode
 
 
 def _mld(device: Device, statement: Statement, ledger: LineCoverage) -> None:

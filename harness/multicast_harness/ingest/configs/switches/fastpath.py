@@ -67,6 +67,7 @@ class _Membership:
             port.mode, port.vlan = "access", *untagged
         else:
             port.mode = "trunk" if carried & self.tagged else "general"
+            port.is_tagged_only = self.takes_tagged_only
             port.native, port.allowed = self.own, format_ranges(carried) or "none"
             if (self.own or 1) in carried & self.tagged and not self.takes_tagged_only:
                 port.settings["native_tagged"] = True

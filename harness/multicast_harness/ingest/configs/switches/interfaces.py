@@ -26,6 +26,8 @@ from multicast_harness.ingest.configs.syntax._clauses import about
 from multicast_harness.ingest.configs.syntax.blocks import Statement
 
 _ADDRESS = re.compile(r"[\da-f:]{0,40}:[\da-f:.]{0,40}|\d{1,3}(?:\.\d{1,3}){3}", re.IGNORECASE)
+_ALLOW_ALL = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})
+"""Platforms on which a trunk without a VLAN list carries all VLANs, so adding one changes nothing."""
 _ROUTER_SETTINGS = {
     "query-interval": "igmp_interval",
     "query-max-response-time": "igmp_max_response",
@@ -229,8 +231,8 @@ def parse_switchport(device: Device, port: Port, child: Statement) -> bool:
     match rest:
         case ():
             port.mode = "routed" if is_no and not port.lag else port.mode
-        case ("mode", mode, *_):
-            port.mode = "member" if port.lag else "default" if is_no else mode
+        case ("mode", *mode) if mode or is_no:
+            port.mode = "member" if port.lag else "default" if is_no else mode[0]
         case ("access", "vlan") if is_no:
             port.vlan = None
         case ("access", "vlan", vlan) if vlan.isdecimal():
@@ -241,8 +243,10 @@ def parse_switchport(device: Device, port: Port, child: Statement) -> bool:
             return parse_allowed_vlans(device, port, which)
         case ("trunk", "allowed", "vlan") if is_no:
             port.allowed = ""
-        case ("general", "acceptable-frame-type", "tagged-only"):
+        case ("trunk", "native", "vlan") if is_no:
             port.native = None
+        case ("general", "acceptable-frame-type", "tagged-only"):
+            port.native, port.is_tagged_only = None, not is_no
         case ("voice", "vlan", vlan) if vlan.isdecimal():
             port.settings.pop("voice_vlan", None)
             if not is_no and (number := _named(device, vlan)) is not None:
@@ -269,7 +273,7 @@ def parse_allowed_vlans(device: Device, port: Port, which: Sequence[str]) -> boo
             text = "none"
         port.allowed = text
         return text in {"all", "none"}
-    if how == "add" and port.allowed == "all":
+    if how == "add" and port.allowed in ({"all", ""} if device.platform in _ALLOW_ALL else {"all"}):
         return True
     before = set(vlans(port.allowed) or ())
     if how == "except" or (how == "remove" and port.allowed in {"", "all"}):
@@ -282,9 +286,18 @@ def parse_allowed_vlans(device: Device, port: Port, which: Sequence[str]) -> boo
     return True
 
 
+def remove_from_lag(device: Device, port: Port) -> None:
+    """Make a member an individual port again. It keeps the mode that it had in the LAG."""
+    if (group := device.lags.get(port.lag)) is not None:
+        group.members.remove(port.name)
+        port.lag, port.mode = "", group.mode
+
+
 def add_to_lag(device: Device, port: Port, lag: str, mode: str) -> None:
     """Make a port a member of a LAG."""
     group = device.lag(lag)
+    if port.lag not in {"", lag}:
+        remove_from_lag(device, port)
     if port.name not in group.members:
         group.members.append(port.name)
     group.bundling = mode or group.bundling

@@ -60,6 +60,8 @@ def _interface(device: Device, node: Node, names: VlanIndex, *, is_whole: bool) 
                 is_lacp.use_all()
             if node.take("aggregated-ether-options", "mc-ae"):
                 port.settings["multi_chassis"] = True
+            if is_lacp is not None:
+                port.lacp = "active" if is_lacp.at("active") else "passive"
             port.bundling = "lacp" if is_lacp is not None else "static" if is_whole else ""
             device.lags[node.word] = port
         elif switching or has_lines or not below:

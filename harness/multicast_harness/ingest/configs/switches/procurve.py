@@ -84,6 +84,7 @@ def _trunk(device: Device, statement: Statement, ledger: LineCoverage) -> None:
                     "lacp" if "lacp" in " ".join(how).lower() else "static",
                 )
             ledger.mark_used(statement.line)
+            ledger.about(statement.line, lag[0])
         case _:
             ledger.mark_not_understood(statement.line, "expected a port list followed by a trunk name")
 

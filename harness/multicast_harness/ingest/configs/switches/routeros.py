@@ -231,6 +231,7 @@ def _vlans(device: Device, found: Tables, ledger: LineCoverage) -> None:
             for number in numbers:
                 vlan = device.vlan(number)
                 vlan.name = vlan.name or row.get("comment")
+                vlan.lines |= dict.fromkeys(("vlan", "tagged"), row.lines[0].number) if row.lines else {}
                 vlan.tagged.extend(ports)
                 vlan.untagged.extend(name for name in row.get("untagged").split(",") if name)
     for port in (*device.ports.values(), *device.lags.values()):

@@ -1,0 +1,94 @@
+"""Completes the port-level model of a switch after its platform parser has run."""
+
+from __future__ import annotations
+
+from multicast_harness.ingest.configs.base._transcribed import PortFeature
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness.ingest.configs.base.model import Device, Port, RoutedInterface
+from multicast_harness.ingest.configs.base.vlan_ranges import vlans
+from multicast_harness.ingest.configs.switches._aggregation import read_aggregation
+from multicast_harness.ingest.configs.switches._isolation import read_isolation
+from multicast_harness.ingest.configs.switches._port_filters import read_filters
+from multicast_harness.ingest.configs.switches._setting_index import CISCO_LIKE, Setting, SettingIndex
+from multicast_harness.ingest.configs.switches._source_lines import record_source_lines
+
+_LEARNS_VLANS = r"[gm]vrp(?: (?:global )?enable)?|protocols [gm]vrp .*|feature vtp|set gvrp adminmode"
+
+
+def complete_port_model(device: Device, ledger: LineCoverage) -> SettingIndex:
+    """Read the port-level features. The caller marks their lines through the returned index."""
+    index = SettingIndex(device, ledger)
+    record_source_lines(index)
+    _vlan_states(index)
+    _vlan_database(index)
+    _default_shutdown(index)
+    read_aggregation(index)
+    read_isolation(index)
+    read_filters(index)
+    for port in (*device.ports.values(), *device.lags.values()) if device.platform == "cisco-ios" else ():
+        if port.mode == "default" and port.allowed:
+            port.settings["negotiated_mode"] = True
+    return index
+
+
+def _vlan_states(index: SettingIndex) -> None:
+    """Read which VLANs are inactive. ``state suspend`` and ``shutdown`` are independent settings."""
+    device = index.device
+    found = [
+        (vlan, setting)
+        for vlan, setting, _ in index.of_vlans("shutdown|state(?: active| suspend)?")
+        if setting.block.startswith("vlan ") and device.platform in {*CISCO_LIKE, "aos-cx"}
+    ]
+    for setting, match in index.find(r"shutdown vlan (\d{1,4})"):
+        found += [(device.vlan(number), setting) for number in vlans(match[1]) or ()]
+    causes: dict[int, dict[str, Setting]] = {}
+    for vlan, setting in sorted(found, key=lambda entry: entry[1].line.number):
+        active = causes.setdefault(vlan.number, {})
+        active[setting.text.split()[0]] = setting
+        if setting.is_no or setting.text == "state active":
+            del active[setting.text.split()[0]]
+        vlan.is_down = bool(active)
+        vlan.lines["state"] = next(iter(active.values()), setting).line.number
+        index.claim(PortFeature.SUSPENDED_VLAN, setting)
+
+
+def _vlan_database(index: SettingIndex) -> None:
+    """Decide whether the file lists all VLANs of the switch.
+
+    IOS writes VLANs 1 to 1005 to the configuration only in VTP transparent and off modes. An excerpt, which
+    has no host name or no VLANs, may omit them on any platform.
+    """
+    device = index.device
+    learns = any(not setting.is_no for setting, _ in index.find(_LEARNS_VLANS))
+    if device.platform == "routeros":
+        device.lists_vlans = False
+    elif device.platform != "cisco-ios" and device.host and device.vlans and not learns:
+        device.lists_vlans = True
+    for setting, match in index.find(r"vtp mode (\w+)(?: vlan)?"):
+        is_local = match[1] in {"transparent", "off"} and not setting.is_no
+        device.lists_vlans = True if is_local and (device.host or device.vlans) else None
+        device.lines["lists_vlans"] = setting.line.number
+        if is_local:
+            index.claim(PortFeature.VLAN_DATABASE, setting)
+
+
+def _default_shutdown(index: SettingIndex) -> None:
+    """Mark the interfaces that are down because they lack ``no shutdown``.
+
+    These platforms print that line for every enabled interface. A text in which no comparable interface has
+    it was abridged or written by hand, so its interfaces are taken to be up.
+    """
+    device = index.device
+    groups: list[list[Port] | list[RoutedInterface]] = []
+    if device.platform == "aos-cx":
+        groups = [list(device.ports.values()), list(device.lags.values())]
+    elif device.platform == "cisco-nxos":
+        groups = [[svi for svi in device.routed.values() if svi.name.lower().startswith("vlan")]]
+    for group in groups:
+        if any("state" in interface.lines and not interface.is_down for interface in group):
+            for interface in group:
+                if "state" not in interface.lines and interface.lines.get("port") not in {
+                    None,
+                    interface.lines.get("members"),
+                }:
+                    interface.is_down, interface.lines["state"] = True, interface.lines["port"]
