@@ -5,10 +5,13 @@ Linux bridge with per-VLAN snooping, which floods every VLAN that has no querier
 """
 
 import itertools
+import random
 
 import pytest
+from multicast_harness.analysis.explanation import explain
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Arrived, TableUpdate
+from multicast_harness.engine.model.report_refresh import RefreshCache
 from multicast_harness.net.protocols.causes import CauseKind
 from predicted import plan_of, records_of
 
@@ -158,3 +161,91 @@ def test_table_changes_record_the_vlan_of_the_query(tmp_path):
         and record.cause.kind is CauseKind.QUERY
     }
     assert causes == {("br1.1", 10), ("br1.10", 0), ("br1.20", 10)}
+
+
+OWN = f"{SHARED}, querier: on"
+
+
+@pytest.mark.parametrize(
+    ("bridge", "queriers", "steps", "receiver", "phrases"),
+    [
+        (SHARED, (10,), "", "host1", ["br1 has one", "from sw in VLAN 10", "VLAN 20, which has no querier"]),
+        (OWN, (), "", "host1", ["br1 sends its queries untagged", "never reach host1", "tag of VLAN 20"]),
+        (OWN, (), "", "host3", ["from br1 in VLAN 1 silences", "br1 sends its queries untagged"]),
+        (OWN, (10,), "", "host1", ["from sw in VLAN 10 silences its own querier"]),
+        (SHARED, (10, 20), "{at: 9s, stop_querier: sw.20}", "host1", ["was stopped at 9.0 s", "in VLAN 10"]),
+        (
+            SHARED,
+            (),
+            "{at: 9s, set: {switch: br1, querier: {address: 10.77.9.9}}}",
+            "host3",
+            ["from br1 in VLAN 1", "br1 sends its queries untagged"],
+        ),
+    ],
+)
+def test_the_explanation_names_the_querier(tmp_path, bridge, queriers, steps, receiver, phrases):
+    plan = network(tmp_path, bridge, queriers, steps=steps)
+    found = explain(History(records_of(plan), plan), plan.streams[0], "host2", receiver, 500)
+    assert found.delivered is False
+    assert [phrase for phrase in phrases if phrase not in found.summary] == [], found.summary
+
+
+def test_a_querier_that_loses_to_another_vlan_creates_no_router_port(tmp_path):
+    """The reports of b go only to router ports, so they never reach the switch of the sender."""
+    plan = plan_of(
+        tmp_path,
+        """\
+        scenario: one election
+        source: kernel
+        duration: 600s
+        network:
+          switches: {sw: {vlans: [10, 20]}}
+          bridges: {br: {vlans: [10, 20], vlan_snooping: off}}
+          routers:
+            low: {on: br, vlan: 10, querier: {version: 2}}
+            high: {on: sw, vlan: 20, querier: {version: 2}}
+          nodes: {a: {on: sw, vlan: 20}, b: {on: br, vlan: 20}}
+          links: [[br, sw]]
+        traffic:
+          one: {group: 239.1.1.1, senders: a, receivers: b, rate: 1/s}
+        """,
+    )
+    found = explain(History(records_of(plan), plan), plan.streams[0], "a", "b", 500)
+    assert found.delivered is False
+    assert "one querier election for all VLANs, and low" in found.summary
+
+
+def random_network(folder, seed):
+    """Plan the network with random settings and a random timeline."""
+    rng = random.Random(seed)
+    bridge = rng.choice((SHARED, SHARED, PLAIN)) + rng.choice(("", ", querier: on"))
+    steps = []
+    for at_s in sorted(rng.sample(range(5, 500, 7), 5)):
+        number, vlan = rng.choice(HYPERVISORS), rng.choice((1, 10, 20))
+        choices = [
+            f"restart_switch: br{number}",
+            f"restart_node: host{number}",
+            f"set: {{switch: br{number}, querier: {{address: 10.77.9.{rng.randint(1, 9)}}}}}",
+            f"set: {{switch: br{number}, querier: off}}",
+            f"set: {{switch: br{number}, snooping: {rng.choice(('on', 'off'))}}}",
+            f"set: {{switch: sw.{vlan}, querier: {{address: 10.77.9.{rng.randint(10, 19)}}}}}",
+            f"set: {{switch: sw.{vlan}, querier: off}}",
+            f"link_down: [br{number}, sw]}}, {{at: {at_s + 5}s, link_up: [br{number}, sw]",
+        ]
+        steps.append(f"{{at: {at_s}s, {rng.choice(choices)}}}")
+    queriers = rng.sample((1, 10, 20), rng.randint(0, 2))
+    return network(folder, bridge, queriers, family=rng.choice((4, 6)), steps=", ".join(steps))
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_the_vlans_stay_consistent_and_the_fast_path_changes_nothing(tmp_path, monkeypatch, seed):
+    plan = random_network(tmp_path, seed)
+    records = records_of(plan)
+    log = History(records, plan).switches
+    for number, at_s, protocol in itertools.product(HYPERVISORS, range(1, 600, 21), ("igmp", "mld")):
+        tables = [log.tables_at(f"br{number}.{vlan}", at_s, protocol) for vlan in (1, 10, 20)]
+        uplink = plan.switch(f"br{number}.1").ports[-1].name
+        states = {(each.mode and each.mode.snooping, uplink in each.router_ports) for each in tables}
+        assert len(states) == 1, (number, at_s, protocol)
+    monkeypatch.setattr(RefreshCache, "send", lambda _, end, frame: end.carry(frame))
+    assert records_of(plan) == records

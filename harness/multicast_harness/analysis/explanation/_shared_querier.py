@@ -42,11 +42,13 @@ def explain_pruning_without_queries(case: TracedDatagram, switch: str) -> tuple[
     if elected.switch == switch:
         return ()
     there = f"VLAN {case.scene.switches[elected.switch].vlan}"
-    bridge = _sending_bridge(case, elected)
-    sender = case.scene.switches[bridge].chassis if bridge else _name(case, elected.source)
+    origin = _sending_switch(case, elected)
+    sender = case.scene.switches[origin].chassis if origin else _name(case, elected.source)
+    origin_config = case.behaviour(origin) if origin else None
+    is_untagged = origin_config is not None and not origin_config.vlan_snooping
     lack = "which has no querier" if queried_s is None else "which no longer receives queries"
     silences = " silences its own querier and" if config.effective_querier() is not None else ""
-    if bridge or silences:
+    if is_untagged or silences:
         lack = f"where no query reaches {case.receiver}"
     reasons = [
         shared,
@@ -56,7 +58,7 @@ def explain_pruning_without_queries(case: TracedDatagram, switch: str) -> tuple[
             includes_effect=True,
         ),
     ]
-    if bridge:
+    if is_untagged:
         reasons.append(
             root_cause(
                 f"{sender} sends its queries untagged, so they cross a trunk only in the native VLAN",
@@ -138,15 +140,16 @@ def _elected_query(case: TracedDatagram, switch: str) -> Igmp | None:
     return last if is_recent or config.effective_querier() is None else None
 
 
-def _sending_bridge(case: TracedDatagram, query: Igmp) -> str:
-    """Return the bridge with shared state that sent a query, or an empty string if another device did."""
-    candidates: list[tuple[float, str]] = []
-    for name in sorted(case.scene.domain(query.switch) - {query.switch}):
-        config = case.scene.behaviour(name, query.at_s, case.protocol)
-        own = None if config is None or config.vlan_snooping else config.effective_querier()
-        if own is not None and str(own.address) == query.source:
-            sent = (record.at_s for record in case.queries(name) if record.sent)
-            candidates.append((max(sent, default=-1.0), name))
+def _sending_switch(case: TracedDatagram, query: Igmp) -> str:
+    """Return the switch that sent a query, or an empty string. Several switches may send from 0.0.0.0."""
+    until_s = query.at_s + case.scene.history.guard_s
+    candidates = [
+        (record.at_s, name)
+        for name in sorted(case.scene.domain(query.switch) - {query.switch})
+        for record in case.queries(name)
+        if record.sent and record.source == query.source and record.at_s <= until_s
+        if not explain_untagged_queries(case, name, query.switch)
+    ]
     return max(candidates, default=(0.0, ""))[1]
 
 

@@ -314,6 +314,11 @@ def _single_query(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[str
         querier = case.scene.querier_of(device, case.at_s, case.protocol)
         if querier is not None and querier.address.is_unspecified:
             return
+    for device in sorted(case.scene.domain(switch)):
+        querier = case.scene.querier_of(device, last.at_s, case.protocol)
+        if querier is not None and querier.address.is_unspecified:
+            yield root_cause(f"the querier on {device} was {_describe_stop(case, device)}")
+            return
     yield root_cause(f"the query from {last.source} was a one-off, and no querier sends from that address")
 
 

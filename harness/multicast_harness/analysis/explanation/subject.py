@@ -170,8 +170,16 @@ class TracedDatagram:
             if isinstance(event, Igmp)
             and (event.what, event.protocol) == ("query", self.protocol)
             and (port is None or event.port == port)
-            and not (event.sent and self.scene.device_with(event.source) not in {"", switch})
+            and (not event.sent or self._may_send_from(switch, event.source))
         )
+
+    def _may_send_from(self, switch: str, address: str) -> bool:
+        """Return whether an address is unknown, or belongs to a switch or a VLAN that shares its querier."""
+        owner, switches = self.scene.device_with(address), self.scene.switches
+        if owner in {"", switch}:
+            return True
+        group = switches[switch].querier_group if switch in switches else ""
+        return bool(group) and owner in switches and switches[owner].querier_group == group
 
     def bridge_queries(self, switch: str) -> tuple[Igmp, ...]:
         """Like ``queries``, but include all VLANs that share their querier state with ``switch``."""

@@ -167,6 +167,9 @@ def _switch(switch: PlanSwitch, plan: Plan) -> Iterator[str]:
     vlan = "" if switch.vlan is None else f"VLAN {switch.vlan} of {switch.chassis}, "
     yield f"{switch.name}: {vlan}{switch.title} ({switch.profile}, {switch.data_plane.words})"
     yield f"  {switch.address}  {switch.mac}  MTU {switch.mtu}"
+    if switch.querier_group:
+        tables = "querier state" if switch.vlan_aware else "querier state, memberships"
+        yield f"  shares its {tables} and router ports with all VLANs; its own queries are untagged"
     for behaviour in switch.behaviour.values():
         yield from (with_labels(line, switch.ports) for line in _protocol(behaviour, plan.speed))
     yield from _ports(switch, plan)
