@@ -10,7 +10,7 @@ import random
 import pytest
 from multicast_harness.analysis.explanation import explain
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Arrived, TableUpdate
+from multicast_harness.analysis.observations.model import Arrived, Igmp, TableUpdate
 from multicast_harness.engine.model.report_refresh import RefreshCache
 from multicast_harness.net.protocols.causes import CauseKind
 from predicted import plan_of, records_of
@@ -108,6 +108,13 @@ def test_vlan_snooping_stops_the_bridge_wide_querier(tmp_path):
     history = History(records_of(plan), plan)
     assert pairs(plan, records_of(plan), 590) == (6, 6, 6)
     assert {history.switches.tables_at(f"br1.{vlan}", 590).querier for vlan in (1, 10, 20)} == {""}
+
+
+@pytest.mark.parametrize(("bridge", "untagged"), [(f"{SHARED}, querier: on", False), ("querier: on", True)])
+def test_the_first_of_several_bridges_is_elected(tmp_path, bridge, untagged):
+    records = records_of(network(tmp_path, bridge, untagged=untagged))
+    senders = {record.switch for record in records if isinstance(record, Igmp) and record.sent}
+    assert {name.partition(".")[0] for name in senders} == {"br1"}
 
 
 def test_a_restart_helps_only_until_the_next_query(tmp_path):

@@ -12,6 +12,7 @@ from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._reasons import consequence, root_cause
 from multicast_harness.analysis.explanation._shared_querier import (
     explain_lost_election,
+    explain_pruning_without_queries,
     explain_untagged_queries,
 )
 from multicast_harness.analysis.explanation.queriers import explain_never_queried, explain_no_query_since
@@ -31,6 +32,8 @@ def explain_missing_router_port(case: TracedDatagram, switch: str, port: str) ->
     here = case.queries(switch, port=port)
     if line is not None and not line.present:
         yield from _explain_removal(case, switch, line, here)
+        if not here:  # the port was learned from the queries of another VLAN
+            yield from explain_pruning_without_queries(case, switch)
     elif not here:
         yield from _no_query_there(case, switch, port)
     else:

@@ -61,18 +61,6 @@ class BridgeVlan(SnoopingSwitch):
         """The other VLAN whose message is being processed, or 0."""
         self._querier_vlan = 0
         """The other VLAN in which the elected querier's last query arrived, or 0."""
-        self._early_response_s: float | None = None
-        """The max response time of a query that arrived before ``start``."""
-        self._is_started = False
-        # A bridge listens before its own querier is enabled, so the first bridge to send a query is elected.
-        self._election.zero_address_wins = config.zero_is_querier
-        self._election.first_come = config.elected_querier_only
-
-    def start(self, now: float) -> list[Effect]:
-        """Power on. Hosts still have the full response time to answer a query that has already arrived."""
-        effects = super().start(now)
-        self._is_started = True
-        return effects
 
     def take_shared(self) -> list[SharedMessage]:
         """Return the messages received since the last call that the other VLANs must observe."""
@@ -135,8 +123,6 @@ class BridgeVlan(SnoopingSwitch):
         return super()._learn_from_query(port, read, query, now)
 
     def _update_mode(self, now: float, response_s: float | None = None) -> list[Effect]:
-        if not self._is_started:
-            response_s = self._early_response_s = response_s or self._early_response_s
         effects = super()._update_mode(now, response_s)
         if not self._querier_vlan or self._election.won:
             return effects

@@ -32,12 +32,16 @@ class Forwarding:
         """Whether pruning is currently disabled."""
         return self._mode is not None and not self._mode[0]
 
-    def reset(self) -> None:
-        """Reset to the power-on state, so that the mode is reported again."""
+    def reset(self, *, keep_grace: bool = False) -> None:
+        """Reset to the power-on state, so that the mode is reported again.
+
+        ``keep_grace`` keeps the grace period of a query that arrived before the switch was started.
+        """
         self._mode = None
-        self._querier_was_known = False
-        self._grace_until_s = None
         self._flood_queries_left = 0
+        if not keep_grace:
+            self._querier_was_known = False
+            self._grace_until_s = None
 
     def skip_grace_period(self) -> None:
         """Skip the grace period when a querier next becomes known, because hosts have already answered it."""

@@ -65,7 +65,8 @@ class SnoopingSwitch:
         self._update_port_lists()
         self._learning = MemberLearning(config, queue)
         self._routers = RouterPortTable(self._ports)
-        self._election = Election(interval_s=config.other_querier_interval_s, zero_address_wins=False)
+        zero_wins = config.zero_is_querier and config.elected_querier_only  # also before ``start``
+        self._election = Election(interval_s=config.other_querier_interval_s, zero_address_wins=zero_wins)
         self._querier: Querier | None = None
         self._queries_counted = 0
         self._forwarding = Forwarding()
@@ -488,7 +489,7 @@ class SnoopingSwitch:
 
         ``again`` means that hosts have already answered the remembered querier.
         """
-        self._forwarding.reset()
+        self._forwarding.reset(keep_grace=cause is _STARTED and self._config.elected_querier_only)
         effects = self._update_mode(now)
         if not self._on:
             return effects
@@ -588,12 +589,7 @@ class SnoopingSwitch:
             raise KeyError(port)
 
     def _checked(self, config: SnoopingConfig) -> SnoopingConfig:
-        named = {*config.static_router_ports, *config.fast_leave_ports, *config.no_unregistered_ports}
-        named |= {limit.port for limit in config.storm_control}
-        named |= {static.port for static in config.static_groups} | {
-            refused.port for refused in config.refused_groups
-        }
-        if unknown := sorted(named - self._port_names):
+        if unknown := sorted(config.named_ports() - self._port_names):
             msg = f"the switch has no port {', '.join(unknown)}"
             raise ValueError(msg)
         return config

@@ -331,6 +331,13 @@ class SnoopingConfig:
         """Return whether the port's filters reject every group in a message."""
         return bool(self.refused_groups) and rejects(self.refused_groups, message, port)
 
+    def named_ports(self) -> set[str]:
+        """Return the ports to which the settings refer."""
+        named = {*self.static_router_ports, *self.fast_leave_ports, *self.no_unregistered_ports}
+        named |= {limit.port for limit in self.storm_control}
+        named |= {static.port for static in self.static_groups}
+        return named | {refused.port for refused in self.refused_groups}
+
     def never_prunes(self, group: Address) -> bool:
         """Return whether the group is flooded regardless of the tables."""
         return never_pruned(group) or (self.floods_link_groups and is_link_local_group(group))
