@@ -6,7 +6,7 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness.scenario.fields import Texts
+from multicast_harness.scenario.fields import DeviceName, OnOff, Texts
 from multicast_harness.scenario.strict import Strict
 
 
@@ -27,3 +27,19 @@ class Firewall(Strict):
         if not any((self.iptables, self.ip6tables, self.nft)):
             raise ValueError("this firewall has no rules; add rules under iptables, ip6tables or nft")
         return self
+
+
+class ForwardFirewall(Firewall):
+    """The firewall of a bridge's host, as it applies to the IP packets that the bridge forwards."""
+
+    host: DeviceName | None = Field(
+        None,
+        description="The node that has this bridge. Its own packets are not forwarded, so they are not "
+        "filtered. Defaults to HOST if the bridge is called HOST-BRIDGE.",
+    )
+    interface: str | None = Field(
+        None, description="The bridge's name in -i and -o. Defaults to BRIDGE if it is called HOST-BRIDGE."
+    )
+    filter_tagged: OnOff = Field(
+        False, description="If on, tagged frames are filtered too (bridge-nf-filter-vlan-tagged)."
+    )

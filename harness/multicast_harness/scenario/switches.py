@@ -8,7 +8,7 @@ from typing import Annotated, ClassVar, Literal, Self
 
 from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, model_validator
 
-from multicast_harness.scenario._firewall import Firewall
+from multicast_harness.scenario._firewall import ForwardFirewall
 from multicast_harness.scenario._port_filters import AclEntry, PrivateVlan
 from multicast_harness.scenario._switch_ports import AclName, PortName, SourceLines, SwitchPort, check_members
 from multicast_harness.scenario.bonds import Bond
@@ -371,7 +371,7 @@ class Switch(SwitchSettings):
     acls: dict[str, tuple[AclEntry, ...]] = Field(
         default_factory=dict, description="The IPv4 access control lists (ACLs), keyed by name."
     )
-    forward_firewall: Firewall | None = Field(
+    forward_firewall: ForwardFirewall | None = Field(
         None,
         description="Firewall rules whose FORWARD chain filters the IP packets that a Linux bridge forwards.",
     )

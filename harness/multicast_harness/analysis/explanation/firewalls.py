@@ -13,7 +13,7 @@ from ipaddress import IPv4Interface, IPv6Address, IPv6Interface, ip_address
 from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.firewall.frames import udp_packet
+from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
 from multicast_harness.net.protocols.firewall.host import HostFirewall
 from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, OwnAddress, Packet
 from multicast_harness.net.protocols.firewall.rules import UnsupportedRuleError
@@ -35,7 +35,14 @@ def drops_datagram(case: TracedDatagram, name: str, direction: Direction) -> str
     stream, receiver = case.stream, case.scene.hosts[case.receiver]
     unicast = stream.cast is Cast.UNICAST
     target = receiver.unicast_for(stream.group) if unicast else stream.group
-    packet = udp_packet(ip_address(case.source), target, stream.port, stream.ttl, (case.packet,))
+    packet = udp_packet(
+        ip_address(case.source),
+        target,
+        stream.port,
+        stream.ttl,
+        (case.packet,),
+        source_port=stream.source_port or EPHEMERAL_PORT,
+    )
     return _dropping_rule(case, name, direction, packet)
 
 

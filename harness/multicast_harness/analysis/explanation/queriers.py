@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._filters import explain_filtered_queries
 from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation._shared_querier import explain_untagged_queries
 from multicast_harness.analysis.explanation.network_state import Step
@@ -190,6 +191,9 @@ def lost_queries(case: TracedDatagram, device: str, goal: str) -> Iterator[str]:
         if passes is not True:
             outcome = "are lost" if passes is False else "can be lost"
             yield root_cause(f"queries {outcome} because {words}")
+            return
+        if why := explain_filtered_queries(case, way, index, querier):
+            yield why
             return
         if querier is not None and (why := _why_not_processed(case, device, querier, cable.far.device)):
             yield why

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._filters import explain_filtered_reports
 from multicast_harness.analysis.explanation._reasons import consequence, root_cause
 from multicast_harness.analysis.explanation.hosts import explain_failed_header_check
 from multicast_harness.analysis.explanation.network_state import DirectedLink, format_end
@@ -63,7 +64,8 @@ def _lost(
                 reasons=(root_cause(f"the reports from {case.receiver} {outcome} because {words}"),)
             )
         here = cable.far.device
-        if why := explain_failed_header_check(case, here):
+        why = explain_filtered_reports(case, cables, index, records=records)
+        if why := why or explain_failed_header_check(case, here):
             return ReportLoss(reasons=(why,))
         if here == switch:
             return None

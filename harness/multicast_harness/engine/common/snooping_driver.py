@@ -34,6 +34,20 @@ from multicast_harness.plan.types.model import PeerKind, PlanSwitch
 
 if TYPE_CHECKING:
     from multicast_harness.net.protocols._bridge_vlan import BridgeVlan, SharedMessage
+    from multicast_harness.plan.types._filtering import ForwardingFilters
+
+
+def _forwarding_filters(switch: PlanSwitch) -> ForwardingFilters | None:
+    """Return the filters that apply between two ports of a switch, or None if it has none."""
+    if not any(item.ingress and item.egress for item in switch.filters):
+        return None
+    from multicast_harness.plan.types._filtering import ForwardingFilters  # noqa: PLC0415  rarely needed
+
+    return ForwardingFilters(switch)
+
+
+def _blocked_ports(limits: Iterable[PortLimit]) -> frozenset[str]:
+    return frozenset(limit.port for limit in limits if not limit.rate_per_s)
 
 
 class Alarm(Protocol):
@@ -86,6 +100,9 @@ class SnoopingDriver(ABC):
         self._reached_s = -math.inf
         """The latest timestamp passed to the state machines."""
         self._nodes = frozenset(port.name for port in switch.ports if port.peer_kind is PeerKind.NODE)
+        self._filters = _forwarding_filters(switch)
+        self._blocked: frozenset[str] = frozenset()
+        """The ports on which storm control blocks all multicast, including IGMP and MLD."""
         ports = tuple(port.name for port in switch.ports)
         queue = GroupQueue()
         self._querier_group = switch.querier_group
@@ -163,6 +180,7 @@ class SnoopingDriver(ABC):
         igmp = self._planes.get(Dialect.IGMP)
         if igmp is not None and (limits := igmp.behaviour.storm_control):
             self._control_storms(limits)
+            self._blocked = _blocked_ports(limits)
         for dialect, plane in self._planes.items():
             self._carry_out(dialect, plane.machine.start(now), now)
 
@@ -183,6 +201,7 @@ class SnoopingDriver(ABC):
             self._before_change(dialect, None)
         if behaviour.storm_control != plane.behaviour.storm_control:
             self._control_storms(behaviour.storm_control)
+            self._blocked = _blocked_ports(behaviour.storm_control)
         plane.take(behaviour)
         self._carry_out(dialect, plane.machine.reconfigure(self._scaled(behaviour), now), now)
 
@@ -237,12 +256,16 @@ class SnoopingDriver(ABC):
         PIM is forwarded like data, and is passed to a state machine only if that learns router ports from it.
         """
         plane = self._plane_of(frame)
-        if plane is None:
+        if plane is None or port in self._blocked:
             return []
         behaviour = plane.behaviour
         if carries_pim(frame) and not (behaviour.snooping and behaviour.learn_router_from_pim):
             return []
         sends = self._apply_effects(behaviour.dialect, plane.machine.receive(port, frame, now), now)
+        if (filters := self._filters) is not None:
+            sends = [
+                send for send in sends if send.frame != frame or filters.passes_frame(port, send.port, frame)
+            ]
         if self.keeps_reports_from_nodes and is_report_or_leave(frame):
             sends = [send for send in sends if send.port not in self._nodes]
         if behaviour.one_list_of_routers:

@@ -1,7 +1,7 @@
 """Simulated links, which deliver frames to the other end and may drop, delay or duplicate them.
 
-A link end drops everything while it is down, and drops packets that exceed the MTU of either side. Its
-impairments apply to the remaining traffic. Each end has its own seeded random generator.
+A link end drops everything while it is down, and drops packets that exceed the MTU of either side. Port
+filters and then impairments apply to the remaining traffic. Each end has its own seeded random generator.
 """
 
 from __future__ import annotations
@@ -14,13 +14,16 @@ from typing import Protocol
 
 from multicast_harness.engine.common.link_queue import FrameTraits, LinkQueue, applies_to_traits, traits_of
 from multicast_harness.engine.model.event_queue import EventQueue, Receive
-from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT
+from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
+from multicast_harness.net.protocols.firewall.packet import ICMP, ICMPV6, Packet
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
 
 ETHERNET_HEADER = 14
 _VLAN_HEADER = 4
 """Bytes that the kernel allows beyond the MTU, even for untagged frames (is_skb_forwardable)."""
+_PORT_UNREACHABLE = {4: (ICMP, 3, 3), 6: (ICMPV6, 1, 4)}
+"""The protocol, type and code of the error, by IP version."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -29,7 +32,7 @@ class DatagramType:
 
     ``sizes`` lists the sizes in bytes of one datagram's IP packets, and has several entries if the datagram
     is fragmented. ``group`` is the stream's group, even if the stream is sent by unicast. For datagrams that
-    belong to no stream, ``group`` is the destination address.
+    belong to no stream, ``group`` is the destination address. ``port`` is 0 for an ICMP error.
     """
 
     group: Address
@@ -39,10 +42,31 @@ class DatagramType:
     kinds: frozenset[FrameKind]
     sizes: tuple[int, ...]
     source_port: int = EPHEMERAL_PORT
+    destination: Address | None = None
+    """The receiver's address in a unicast stream. It is set only if a switch has filters."""
+    router: str = ""
+    """The router interface that last forwarded the datagram, whose MAC address is the frame's source."""
 
     def traits(self, headers: bytes = b"") -> tuple[FrameTraits, ...]:
         """Return the traits of each packet, for matching against impairments."""
         return tuple(FrameTraits(kinds=self.kinds, size=size, headers=headers) for size in self.sizes)
+
+    def packet(self) -> Packet:
+        """Return the headers that a switch's filters match on. The first fragment decides the outcome."""
+        to = self.group if self.destination is None else self.destination
+        if self.port:
+            return udp_packet(
+                self.source, to, self.port, self.hops, self.sizes[:1], source_port=self.source_port
+            )
+        protocol, kind, code = _PORT_UNREACHABLE[to.version]
+        return Packet(
+            protocol=protocol,
+            source=self.source,
+            destination=to,
+            message_type=kind,
+            message_code=code,
+            hops=self.hops,
+        )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -78,6 +102,16 @@ class Receiver(Protocol):
         """Handle a datagram."""
 
 
+class _Filter(Protocol):
+    """The port filters that apply to the traffic leaving a link end."""
+
+    def passes_frame(self, frame: bytes) -> bool:
+        """Return whether an IGMP, MLD or PIM frame passes."""
+
+    def passes(self, kind: DatagramType) -> bool:
+        """Return whether such datagrams pass."""
+
+
 class LinkEnd:
     """The end of a link at (device, port), and the direction from this end to ``far``.
 
@@ -86,7 +120,7 @@ class LinkEnd:
 
     __slots__ = (
         *("_agenda", "_arrive", "_chance", "_holds", "_receive", "_seed", "device", "far", "far_device"),
-        *("far_mtu", "far_port", "headers_of", "impairments", "last_out_s", "mtu", "port", "up"),
+        *("far_mtu", "far_port", "filter", "headers_of", "impairments", "last_out_s", "mtu", "port", "up"),
     )
 
     def __init__(self, agenda: EventQueue, seed: int, *, device: str, port: str, mtu: int, up: bool) -> None:
@@ -98,6 +132,7 @@ class LinkEnd:
         self.far_device = ""
         self.far_port = ""
         self.impairments: tuple[Impairment, ...] = ()
+        self.filter: _Filter | None = None
         self.last_out_s = 0.0
         """The arrival time of the last delayed frame."""
         self.headers_of: Callable[[Datagram], bytes] | None = None
@@ -129,7 +164,7 @@ class LinkEnd:
     @property
     def is_unimpaired(self) -> bool:
         """Whether every IGMP, MLD and PIM frame is delivered without delay."""
-        return self.up and not self.impairments
+        return self.up and not self.impairments and self.filter is None
 
     # --- control ------------------------------------------------------------------------------------------
 
@@ -137,6 +172,8 @@ class LinkEnd:
         """Send an IGMP, MLD or PIM frame to the other end."""
         receive = self._receive
         if not self.up or receive is None:
+            return
+        if self.filter is not None and not self.filter.passes_frame(frame):
             return
         if not self.impairments:
             self._arrive((receive, self.far_port, frame))
@@ -163,6 +200,8 @@ class LinkEnd:
         """Return whether such datagrams reach the other end, ignoring random impairments."""
         if not self.up or not all(map(self.fits, kind.sizes)):
             return False
+        if self.filter is not None and not self.filter.passes(kind):
+            return False
         return not any(
             impairment.loss >= 1 and applies_to_traits(impairment, traits)
             for impairment in self.impairments
@@ -175,6 +214,8 @@ class LinkEnd:
         If fragments are duplicated, the kernel reassembles one datagram and discards the remaining fragments.
         """
         if not self.up or self.far is None or not all(map(self.fits, datagram.kind.sizes)):
+            return
+        if self.filter is not None and not self.filter.passes(datagram.kind):
             return
         if self._holds is None:  # this end has never been impaired
             self._deliver(self._agenda.now, partial(self.far.receive_data, self.far_port, datagram))

@@ -12,7 +12,7 @@ that were sent under the old state.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from multicast_harness.analysis.observations.model import Arrived, Sent
@@ -23,6 +23,7 @@ from multicast_harness.engine.model.hosts import Host
 from multicast_harness.engine.model.paths import Paths, Reached, packet_sizes
 from multicast_harness.engine.model.switches import Switch
 from multicast_harness.net.protocols.dialect import Dialect
+from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness.plan.types.model import ROUNDING, Cast, Plan, PlanHost, PlanStream
@@ -87,6 +88,7 @@ class Flows:
         self._by_group: dict[Address, list[_Flow]] = {}
         self._carried_by = frozenset(vxlan.group for vxlan in plan.vxlans)
         """The VXLAN underlay groups, whose forwarding affects other datagrams."""
+        self._is_filtered = any(switch.filters for switch in plan.switches)
         self._streams = {stream.number: stream for stream in plan.streams}
         self._taps = {(name, stream.group.version) for stream in plan.streams for name in stream.watchers}
         self._arrivals: dict[tuple[int, str, int], _Arrival] = {}
@@ -204,8 +206,15 @@ class Flows:
         return self._classify_hosts(flow, self.paths.flood(kind, first), error)
 
     def _gets_to(self, flow: _Flow, name: str) -> DatagramType | None:
-        first = self.paths.first_step(self.paths.leaves_by(flow.sender, name), flow.kind)
-        return None if first is None else self.paths.gets_to(flow.kind, first[0].name, name)
+        kind = self._kind_for(flow, name)
+        first = self.paths.first_step(self.paths.leaves_by(flow.sender, name), kind)
+        return None if first is None else self.paths.gets_to(kind, first[0].name, name, first[1])
+
+    def _kind_for(self, flow: _Flow, name: str) -> DatagramType:
+        """Return the type of a flow's datagrams to a host, or to the group if ``name`` is empty."""
+        if not (name and self._is_filtered):
+            return flow.kind
+        return replace(flow.kind, destination=self._hosts[name].plan.unicast_for(flow.stream.group))
 
     def _addressed(self, flow: _Flow) -> tuple[tuple[str, bool], ...]:
         """Return each destination (empty for the group) and whether the sender's firewall allows it."""
@@ -262,7 +271,7 @@ class Flows:
                         stream=flow.stream.number,
                         sender=flow.sender.name,
                         sequence=sequence,
-                        kind=flow.kind,
+                        kind=self._kind_for(flow, name),
                         to=name,
                     )
                 )
@@ -313,4 +322,5 @@ def kind_of(stream: PlanStream, sender: PlanHost) -> DatagramType:
         hops=stream.hops,
         kinds=kinds_of(FrameKind.MULTICAST if multicast else FrameKind.UNICAST, stream.hops),
         sizes=packet_sizes(stream.size, sender.mtu, stream.group.version),
+        source_port=stream.source_port or EPHEMERAL_PORT,
     )

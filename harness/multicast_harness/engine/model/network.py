@@ -146,6 +146,10 @@ class Network:
             ends = self.switches[switch.name].ends
             for port in switch.ports:
                 ends[port.name] = self._ends[switch.name, port.name]
+        if any(switch.filters for switch in plan.switches):
+            from multicast_harness.engine.model._filters import install_link_filters  # noqa: PLC0415  rarely needed
+
+            install_link_filters(plan, self._ends)
 
     def _end(self, device: str, port: str, mtu: int, *, up: bool) -> LinkEnd:
         end = LinkEnd(self._agenda, self._plan.seed, device=device, port=port, mtu=mtu, up=up)

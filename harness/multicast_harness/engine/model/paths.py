@@ -87,12 +87,19 @@ class Paths:
             return None
         return self._switches[end.far_device], end.far_port
 
-    def gets_to(self, kind: DatagramType, switch: str, host: str) -> DatagramType | None:
-        """Trace unicast from a switch to a host. Return the datagram as it arrives, or None if it is lost."""
-        port = ""
+    def gets_to(self, kind: DatagramType, switch: str, host: str, port: str = "") -> DatagramType | None:
+        """Trace unicast from a switch to a host. Return the datagram as it arrives, or None if it is lost.
+
+        ``port`` is the port on which the switch receives the datagram.
+        """
+        is_first = True
         while (end := self.next_end(switch, host)) is not None and end.passes(kind):
-            if port and not self._switches[switch].passes_unicast(port, end.port):
+            here = self._switches[switch]
+            if not here.forwards(port, end.port, kind) or not (
+                is_first or here.passes_unicast(port, end.port)
+            ):
                 return None
+            is_first = False
             if end.far_device == host:
                 return kind
             switch, port = end.far_device, end.far_port
@@ -113,14 +120,16 @@ class Paths:
         if self.next_hops is None or not came_in.forwards or kind.hops < _MIN_FORWARDING_TTL:
             return None
         way = self.next_hops.over(came_in.switch, self._hosts[host].plan.switch)
-        return None if way is None else (self._hosts[way[1].name], _routed(kind, FrameKind.UNICAST))
+        return (
+            None if way is None else (self._hosts[way[1].name], _routed(kind, FrameKind.UNICAST, way[1].name))
+        )
 
     def routed(self, router: str, kind: DatagramType) -> Iterator[tuple[Host, DatagramType]]:
         """Yield each egress interface of a router for a multicast datagram, with the forwarded datagram."""
         for name in self.routing.exits(router, kind.group, kind.hops):
             out = self._hosts[name]
             if max(kind.sizes) <= out.plan.mtu:
-                yield out, _routed(kind, FrameKind.MULTICAST)
+                yield out, _routed(kind, FrameKind.MULTICAST, name)
 
     def flood(self, kind: DatagramType, first: Step) -> tuple[Reached, ...]:
         """Return the hosts that a multicast or broadcast datagram reaches, in link order."""
@@ -128,7 +137,7 @@ class Paths:
         seen, waiting = {first[0].name}, [first]
         for switch, port in waiting:
             for end in switch.exits(port, kind.group, kind.source):
-                if not end.passes(kind):
+                if not end.passes(kind) or not switch.forwards(port, end.port, kind):
                     continue
                 there = self._switches.get(end.far_device)
                 if there is None:
@@ -142,9 +151,9 @@ class Paths:
         return tuple(reached)
 
 
-def _routed(kind: DatagramType, to: FrameKind) -> DatagramType:
+def _routed(kind: DatagramType, to: FrameKind, router: str) -> DatagramType:
     hops = kind.hops - 1
-    return replace(kind, hops=hops, kinds=kinds_of(to, hops))
+    return replace(kind, hops=hops, kinds=kinds_of(to, hops), router=router)
 
 
 def packet_sizes(payload: int, mtu: int, version: int) -> tuple[int, ...]:

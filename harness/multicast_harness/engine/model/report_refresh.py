@@ -53,7 +53,8 @@ class RefreshCache:
         renewals: list[Renewal | None] = []
         while isinstance(switch := end.far, Switch):
             machine = switch.machine_for(frame)
-            if end.impairments or not end.up or switch.keeps_reports_from_nodes or machine is None:
+            is_plain = end.is_unimpaired and not switch.filters_frames
+            if not is_plain or switch.keeps_reports_from_nodes or machine is None:
                 end.carry(frame)
                 return
             meaning = machine.classify(end.far_port, frame)
@@ -71,7 +72,7 @@ class RefreshCache:
             end = switch.ends[onward[0]]
         else:
             end.carry(frame)
-            if end.far is None or end.impairments or not end.up or end.far.heeds(frame):
+            if end.far is None or not end.is_unimpaired or end.far.heeds(frame):
                 return
         known = tuple(renewal for renewal in renewals if renewal is not None)
         if len(known) == len(renewals):

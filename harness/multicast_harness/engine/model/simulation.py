@@ -67,7 +67,8 @@ class Simulation:
         self._apart_s = apart_s
         self._emit = emit
         self._agenda = EventQueue()
-        self._doubts: dict[tuple[int, bool, ByProtocol[HostConfig], bool], bool] = {}
+        self._doubts: dict[tuple[int, bool, ByProtocol[HostConfig], bool, str], bool] = {}
+        self._has_filters = any(switch.filters for switch in plan.switches)
         with _gc_disabled():
             self.network = Network(plan, self._agenda, emit, hosts_speed)
         self._timeline = Timeline(plan, self.network, self.network, emit)
@@ -228,7 +229,13 @@ class Simulation:
     def _may_not_get_through(self, host: PlanHost, stream: PlanStream) -> bool:
         """Return whether it is uncertain that every switch learns a membership. Cached for similar hosts."""
         alone = stream.source_specific and stream.senders == (host.name,)
-        key = (stream.number, bool(host.firewall), host.emulated, alone)
+        key = (
+            stream.number,
+            bool(host.firewall),
+            host.emulated,
+            alone,
+            host.name if self._has_filters else "",
+        )
         if key not in self._doubts:
             groups = count_initial_groups(self._plan)
             found = (learning_certainty(switch, host, stream, groups) for switch in self._plan.switches)

@@ -83,6 +83,15 @@ class Switch(SnoopingDriver):
         """Whether any port limits its incoming multicast rate."""
         return bool(self._budgets)
 
+    @property
+    def filters_frames(self) -> bool:
+        """Whether the switch may drop IGMP, MLD or PIM frames because of the port that they arrive on."""
+        return self._filters is not None or bool(self._blocked)
+
+    def forwards(self, came_in: str, goes_out: str, kind: DatagramType) -> bool:
+        """Return whether the filters between two ports let such datagrams pass."""
+        return self._filters is None or self._filters.passes(came_in, goes_out, kind.packet())
+
     def chancy(self, kind: DatagramType) -> bool:
         """Return whether such datagrams may exceed a port's limit, and so need individual simulation."""
         return self.controls_storms and FrameKind.MULTICAST in kind.kinds
@@ -111,14 +120,20 @@ class Switch(SnoopingDriver):
 
     def receive(self, port: str, frame: bytes) -> None:
         """Handle an IGMP, MLD or PIM frame."""
+        if port in self._blocked:
+            return
         plane = self._plane_of(frame)
         onward = None if plane is None else plane.machine.refresh(port, frame, self._agenda.now)
+        filters = self._filters
         if onward is not None:
+            if filters is not None:
+                onward = tuple(name for name in onward if filters.passes_frame(port, name, frame))
             self.pass_on(onward, frame)
             return
         if plane is None or carries_pim(frame):
             for name, end in self.ends.items():
-                if name != port and (plane is None or _reaches_routers(plane, name)):
+                is_egress = name != port and (plane is None or _reaches_routers(plane, name))
+                if is_egress and (filters is None or filters.passes_frame(port, name, frame)):
                     end.carry(frame)
         if not is_general_query(frame):
             self._agenda.changes += 1
@@ -170,13 +185,14 @@ class Switch(SnoopingDriver):
         """Forward a datagram."""
         if datagram.to:
             end = self._towards(self.name, datagram.to)
-            if end is not None:
+            if end is not None and self.forwards(port, end.port, datagram.kind):
                 end.carry_data(datagram)
             return
         if not self._admits(port, datagram.kind):
             return
         for end in self._egress_ends(port, datagram.kind):
-            end.carry_data(datagram)
+            if self.forwards(port, end.port, datagram.kind):
+                end.carry_data(datagram)
 
     def _egress_ends(self, port: str, kind: DatagramType) -> tuple[LinkEnd, ...]:
         """Return the egress link ends for such datagrams, cached until the next change."""

@@ -191,7 +191,7 @@ class Udp:
         if path.to_many:
             found = paths.flood(path.kind, first)
         elif path.target is not None:
-            kind = paths.gets_to(path.kind, first[0].name, path.target.name)
+            kind = paths.gets_to(path.kind, first[0].name, path.target.name, first[1])
             found = () if kind is None else ((path.target.name, kind),)
         for name, kind in found:
             if kind is not path.kind:
@@ -311,7 +311,7 @@ class Udp:
             return
         if any(end.chancy(kind) for end in self._flows.impaired):
             host.end.carry_data(_PortUnreachable(kind=kind, to=sender.name, path=path))
-        elif self._flows.paths.gets_to(kind, first[0].name, sender.name):
+        elif self._flows.paths.gets_to(kind, first[0].name, sender.name, first[1]):
             self._refused(path)
 
     def _refused(self, path: DatagramPath) -> None:

@@ -111,7 +111,7 @@ class VxlanSwitch(Switch):
         if to_many:
             found = dict(self._paths.flood(kind, first)).get(receiver.name)
         else:
-            found = self._paths.gets_to(kind, first[0].name, receiver.name)
+            found = self._paths.gets_to(kind, first[0].name, receiver.name, first[1])
         return found is not None and receiver.lets_in(found, to)
 
     def join(self, host: str) -> bool:

@@ -21,8 +21,8 @@ class PortLimit:
 
     @property
     def burst(self) -> int:
-        """The burst size, in packets."""
-        return max(1, math.ceil(self.rate_per_s))
+        """The burst size, in packets. It is 0 if the port blocks all multicast."""
+        return math.ceil(self.rate_per_s)
 
 
 class TokenBucket:

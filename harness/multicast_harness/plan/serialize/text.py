@@ -172,6 +172,7 @@ def _switch(switch: PlanSwitch, plan: Plan) -> Iterator[str]:
         yield f"  shares its {tables} and router ports with all VLANs; its own queries are untagged"
     for behaviour in switch.behaviour.values():
         yield from (with_labels(line, switch.ports) for line in _protocol(behaviour, plan.speed))
+    yield from (with_labels(f"  filter: {item}", switch.ports) for item in switch.filters)
     yield from _ports(switch, plan)
 
 

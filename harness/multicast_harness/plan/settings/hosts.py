@@ -91,11 +91,36 @@ def learning_certainty(
 
     The result is uncertain in these cases:
 
-    - The host has a firewall, which may drop its own reports.
+    - The host has a firewall, or the switch has a filter, which may drop the reports.
     - The switch has no room for all ``groups``, or for all sources of one group.
     - The group must be joined with sources, but an older querier makes the host report without them.
     - The switch supports only versions older than the one that the host uses until it sees an older querier.
     """
+    is_filtered = _filters_reports(switch, host, stream.group)
+    certainty = (
+        LearningCertainty.NEVER if is_filtered else _unfiltered_certainty(switch, host, stream, groups)
+    )
+    if is_filtered is None and certainty is LearningCertainty.CERTAIN:
+        return LearningCertainty.POSSIBLE
+    return certainty
+
+
+def _filters_reports(switch: PlanSwitch, host: PlanHost, group: Address) -> bool | None:
+    """Return whether a switch drops a host's reports on arrival, or None if that is uncertain."""
+    igmp = switch.behaviour.get(Dialect.IGMP)
+    blocked = [limit.port for limit in igmp.storm_control if not limit.rate_per_s] if igmp else []
+    if blocked and switch.name != host.switch:
+        return None
+    if host.port in blocked or not switch.filters:
+        return host.port in blocked
+    from multicast_harness.plan.types._filtering import dropped_reports  # noqa: PLC0415  rarely needed
+
+    return dropped_reports(switch, host, group)
+
+
+def _unfiltered_certainty(
+    switch: PlanSwitch, host: PlanHost, stream: PlanStream, groups: int
+) -> LearningCertainty:
     dialect = Dialect.of(stream.group)
     behaviour = switch.behaviour.get(dialect)
     if behaviour is None or not behaviour.snooping:

@@ -13,6 +13,7 @@ from multicast_harness.net.protocols.host_config import HostConfig
 from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.net.wire.membership import Address
+from multicast_harness.plan.types._filters import SwitchFilter
 from multicast_harness.plan.types._optional import optional
 from multicast_harness.plan.types.by_protocol import NEITHER, ByProtocol
 from multicast_harness.plan.types.impairment import Impairment
@@ -91,6 +92,8 @@ class PlanSwitch:
     """The chassis, if all of its VLANs share one querier state. Its own queries are then untagged."""
     vlan_aware: bool = optional(True)
     """Whether the chassis filters VLANs. If not, it passes tags unchanged and VLAN 1 means "untagged"."""
+    filters: tuple[SwitchFilter, ...] = optional(())
+    """The ACLs, port isolation and firewall rules. A frame must pass all of them."""
 
     @property
     def is_bond(self) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from multicast_harness.engine.netns.links._filters import install_filters
 from multicast_harness.engine.netns.links.fabric import Fabric
 from multicast_harness.engine.netns.links.losses import Losses, loss_rules
 from multicast_harness.engine.netns.links.relay import Relay
@@ -13,7 +14,8 @@ from multicast_harness.scenario.profiles import DataPlane
 class ImpairedLinks:
     """All links of a lab that can be impaired. No impairment is active until ``set`` is called.
 
-    Raises HostRefusedError with a suggested fix if the plan needs packet loss and the kernel lacks support.
+    The filters of the switch ports are active from the start. Raises HostRefusedError with a suggested fix if
+    the plan needs packet loss or filters and the kernel lacks support.
     """
 
     def __init__(self, plan: Plan, fabric: Fabric, loop: Loop) -> None:
@@ -22,6 +24,7 @@ class ImpairedLinks:
         self._losses: dict[End, Losses] = {}
         self._relay = Relay(plan.relayed, fabric, loop, speed=plan.speed, seed=plan.seed)
         self._try_losses(plan)
+        install_filters(plan, fabric)
 
     def set(self, impaired: ImpairedEnd) -> None:
         """Replace the impairments for frames that leave a link end."""

@@ -67,6 +67,11 @@ _KINDS: dict[FrameKind, tuple[Rule, ...]] = {
 }
 
 
+def drop_action(*, unnoticed: bool) -> tuple[Rule, str]:
+    """Return the action that drops a frame at the egress hook, and the kernel support that it needs."""
+    return (_SILENTLY_DROPPED, FORWARDING) if unnoticed else (_DROPPED, EGRESS_HOOK)
+
+
 def loss_rules(impairment: Impairment, lost: Rule = _DROPPED) -> tuple[Rule, ...]:
     """Return the rules that implement an impairment's packet loss, using ``lost`` as their action.
 
@@ -98,7 +103,7 @@ class Losses:
 
     def __init__(self, namespace: int, device: str, *, unnoticed: bool = False) -> None:
         self._device = device
-        self._lost, self._needs = (_SILENTLY_DROPPED, FORWARDING) if unnoticed else (_DROPPED, EGRESS_HOOK)
+        self._lost, self._needs = drop_action(unnoticed=unnoticed)
         self._table = f"losses-{device}"
         self._is_there = False
         with inside(namespace):

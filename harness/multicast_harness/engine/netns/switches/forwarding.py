@@ -264,7 +264,7 @@ def storm_rules(limits: Iterable[PortLimit], speed: float) -> Iterator[Rule]:
         yield (
             *(meta(Meta.NFT_META_IIFNAME), compare(name_field(limit.port))),
             *(meta(Meta.NFT_META_PKTTYPE), compare(_PACKET_MULTICAST)),
-            faster_than(limit.rate_per_s * speed, limit.burst),
+            *((faster_than(limit.rate_per_s * speed, limit.burst),) if limit.rate_per_s else ()),
             verdict(DROP),
         )
 

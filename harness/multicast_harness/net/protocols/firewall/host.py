@@ -4,19 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from multicast_harness.net.protocols.firewall.packet import Direction, OwnAddress, Packet
 from multicast_harness.net.protocols.firewall.rules import (
     FirewallVerdict,
     Ruleset,
-    Tables,
     UnsupportedRuleError,
-    loops,
 )
-
-if TYPE_CHECKING:
-    from multicast_harness.net.protocols.firewall.nft import Nft
 
 _RULESETS = 64
 """Number of distinct rulesets to cache. Numbered hosts from one definition share a ruleset."""
@@ -74,38 +69,12 @@ def problems(commands: Sequence[Command]) -> tuple[str, ...]:
 
 @lru_cache(maxsize=_RULESETS)
 def _read(commands: tuple[Command, ...]) -> tuple[Ruleset, tuple[str, ...]]:
-    from multicast_harness.net.protocols.firewall.nft import Nft  # noqa: PLC0415  most hosts have no rules
+    from multicast_harness.net.protocols.firewall._loading import load_ruleset  # noqa: PLC0415  rarely needed
 
-    tables: Tables = {}
-    found: dict[str, None] = {}
-    nft = Nft(tables)
-    try:
-        nft.gather([command.text for command in commands if command.tool == "nft"])
-    except UnsupportedRuleError as error:
-        found[str(error)] = None
-    for command in commands:
-        try:
-            _run(tables, nft, command)
-        except UnsupportedRuleError as error:
-            found[str(error)] = None
-    for rule in loops(tables):
-        found[f'cannot apply "{rule.text}": the jump creates a loop'] = None
-    ruleset = Ruleset(tables)
-    for rule in ruleset.reachable():
-        for word in rule.unsupported:
-            found[f'cannot evaluate "{word}" in "{rule.text}"'] = None
-    return ruleset, tuple(found)
-
-
-def _run(tables: Tables, nft: Nft, command: Command) -> None:
-    from multicast_harness.net.protocols.firewall import iptables  # noqa: PLC0415
-
-    match command.tool:
-        case "iptables" | "ip6tables":
-            iptables.call(tables, command.tool, command.arguments, str(command))
-        case "iptables-restore" | "ip6tables-restore":
-            iptables.restore(tables, command.tool.removesuffix("-restore"), command.text)
-        case "nft":
-            nft.run(command.text)
-        case _:
-            raise UnsupportedRuleError(f'cannot evaluate "{command.tool}"')
+    ruleset, rejected = load_ruleset(commands)
+    unsupported = (
+        f'cannot evaluate "{word}" in "{rule.text}"'
+        for rule in ruleset.reachable()
+        for word in rule.unsupported
+    )
+    return ruleset, tuple(dict.fromkeys((*rejected, *unsupported)))

@@ -167,7 +167,7 @@ class _Walk:
         known = [self._holds(condition) for condition in rule.conditions]
         if False in known:
             return False
-        known += [_assumed(word, rule.text) for word in rule.unsupported if _is_match(word, rule)]
+        known += [assumed_match(word, rule.text) for word in rule.unsupported if _is_match(word, rule)]
         if False in known:
             return False
         return None if None in known else True
@@ -186,7 +186,8 @@ def _is_match(word: str, rule: FirewallRule) -> bool:
     return not word.startswith(("-j ", ANYTHING)) and rule.action is not Action.UNKNOWN
 
 
-def _assumed(word: str, text: str) -> bool | None:
+def assumed_match(word: str, text: str) -> bool | None:
+    """Return the assumed result of an unsupported match in the rule ``text``, or None if it has none."""
     found = (
         holds
         for match_pattern, beside, holds in _ASSUMED

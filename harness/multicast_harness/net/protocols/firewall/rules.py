@@ -31,6 +31,7 @@ from multicast_harness.net.protocols.firewall.packet import (
 _CONNTRACK_PRIORITY = -200
 """Chains that run before this priority see no connection state (NF_IP_PRI_CONNTRACK)."""
 _HOOKS = {Direction.IN: ("prerouting", "input"), Direction.OUT: ("output", "postrouting")}
+_FORWARD = "forward"
 _FIRST_HOOKS = ("prerouting", "output")
 _SEE_FRAGMENTS = {4: frozenset({"prerouting"}), 6: frozenset({"prerouting", "input"})}
 """Hooks that see individual fragments, unless conntrack has reassembled them first (at priority -400)."""
@@ -218,7 +219,7 @@ class Ruleset:
             version: _uses_conntrack(tables, families) for version, families in _FAMILIES.items()
         }
         for version, families in _FAMILIES.items():
-            for hook in (hook for hooks in _HOOKS.values() for hook in hooks):
+            for hook in (*_HOOKS[Direction.IN], _FORWARD, *_HOOKS[Direction.OUT]):
                 found = [
                     (chain, chains)
                     for (family, _), chains in tables.items()
@@ -265,10 +266,10 @@ class Ruleset:
         return self._bases[version, hook]
 
     def reachable(self) -> Iterator[FirewallRule]:
-        """Yield each rule that a packet in a simulated network can reach, once and in order."""
+        """Yield each rule that a simulated host's own packets can reach, once and in order."""
         seen: set[int] = set()
-        for bases in self._bases.values():
-            for chain, chains in bases:
+        for (_, hook), bases in self._bases.items():
+            for chain, chains in bases if hook != _FORWARD else ():
                 yield from _reachable(chain, chains, seen)
 
 

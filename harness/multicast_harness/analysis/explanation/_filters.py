@@ -1,0 +1,155 @@
+"""Explanations for frames that an ACL, port isolation, a bridge's firewall or total storm control drops."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from ipaddress import ip_address
+from typing import assert_never
+
+from multicast_harness.analysis.explanation._reasons import root_cause, root_causes
+from multicast_harness.analysis.explanation.model import Hop, HopKind
+from multicast_harness.analysis.explanation.network_state import DirectedLink
+from multicast_harness.analysis.explanation.subject import TracedDatagram
+from multicast_harness.net.protocols.dialect import Dialect
+from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
+from multicast_harness.net.protocols.firewall.packet import Packet
+from multicast_harness.net.protocols.querier_config import QuerierConfig
+from multicast_harness.plan.types._filtering import dropping_rule, query_packet, report_packet, report_source
+from multicast_harness.plan.types._filters import FilterKind, FilterRule, SwitchFilter
+from multicast_harness.plan.types.model import Cast, End
+
+
+def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
+    """Return the hop for a switch whose filters drop the datagram, or None if they let it pass."""
+    stream, hosts = case.stream, case.scene.hosts
+    if stream.cast is Cast.UNICAST:
+        source, target = (hosts[name].unicast_for(stream.group) for name in (case.sender, case.receiver))
+    else:
+        source, target = ip_address(case.source), stream.group
+    source_port = stream.source_port or EPHEMERAL_PORT
+    packet = udp_packet(source, target, stream.port, stream.hops, (case.packet,), source_port=source_port)
+    traffic = _Traffic(case, packet, case.enters_at or case.sender, f"the datagrams from {case.sender}")
+    why = traffic.received(came_in) or traffic.sent(came_in.port, End(device=came_in.device, port=port))
+    if not why:
+        return None
+    cause = root_causes(case.scene, [why])
+    return Hop(kind=HopKind.SWITCH, device=came_in.device, port=port, passes=False, why=str(why), cause=cause)
+
+
+def explain_filtered_reports(
+    case: TracedDatagram, path: Sequence[DirectedLink], index: int, *, records: bool
+) -> str:
+    """Name the filter that keeps the receiver's reports from crossing a link of their path, if any."""
+    group = case.stream.group
+    packet = report_packet(report_source(case.scene.hosts[case.receiver], group), group, records=records)
+    subject = f"the membership reports from {case.receiver}"
+    return _Traffic(case, packet, case.receiver, subject).crossing(path, index)
+
+
+def explain_filtered_queries(
+    case: TracedDatagram, path: Sequence[DirectedLink], index: int, querier: QuerierConfig | None
+) -> str:
+    """Name the filter that keeps a querier's queries from crossing a link of their path, if any."""
+    if querier is None:
+        return ""
+    sender = path[0].near.device
+    return _Traffic(case, query_packet(querier.address), sender, f"the queries from {sender}").crossing(
+        path, index
+    )
+
+
+class _Traffic:
+    """The packets that one device sends. Each method returns a root cause, or "" if the packets pass."""
+
+    def __init__(self, case: TracedDatagram, packet: Packet, sender: str, subject: str) -> None:
+        self._case = case
+        self._packet = packet
+        self._sender = sender
+        self._subject = subject
+
+    def crossing(self, path: Sequence[DirectedLink], index: int) -> str:
+        """Check both ends of one link of a path."""
+        ingress = path[index - 1].far.port if index else ""
+        return self.sent(ingress, path[index].near) or self.received(path[index].far)
+
+    def received(self, end: End) -> str:
+        """Check the port at which the packets arrive."""
+        switch = self._case.scene.switches.get(end.device)
+        if switch is None:
+            return ""
+        filters = [item for item in switch.filters if end.port in item.ingress and not item.egress]
+        return self._first_drop(end.device, filters, end.port, "") or self._blocked(end)
+
+    def sent(self, ingress: str, end: End) -> str:
+        """Check the port through which the packets leave. ``ingress`` is empty for the switch's own."""
+        switch = self._case.scene.switches.get(end.device)
+        if switch is None:
+            return ""
+        filters = [
+            item for item in switch.filters if end.port in item.egress and self._applies(item, ingress)
+        ]
+        return self._first_drop(end.device, filters, ingress, end.port)
+
+    def _applies(self, item: SwitchFilter, ingress: str) -> bool:
+        if item.ingress:
+            return ingress in item.ingress
+        return self._sender in item.senders if item.senders else bool(ingress)
+
+    def _blocked(self, end: End) -> str:
+        config = self._case.scene.behaviour(end.device, self._case.at_s, Dialect.IGMP.value)
+        limits = () if config is None or not self._packet.destination.is_multicast else config.storm_control
+        if not any(limit.port == end.port and not limit.rate_per_s for limit in limits):
+            return ""
+        return root_cause(
+            f"storm control on {self._port(end.device, end.port, 'storm_control')} of {end.device} has a "
+            f"limit of 0 and drops all incoming multicast, including {self._subject}"
+        )
+
+    def _first_drop(self, switch: str, filters: Sequence[SwitchFilter], ingress: str, egress: str) -> str:
+        for item in filters:
+            if (rule := dropping_rule(item.rules, self._packet)) is not None:
+                return root_cause(self._describe(switch, item, rule, ingress, egress))
+        return ""
+
+    def _describe(self, switch: str, item: SwitchFilter, rule: FilterRule, ingress: str, egress: str) -> str:
+        subject = self._subject
+        entry = f'the entry "{rule.text}" ({rule.line})' if rule.text else "its implicit deny"
+        match item.kind:
+            case FilterKind.ACL_IN:
+                place = self._port(switch, ingress, "acl_in")
+                return f"the inbound ACL {item.name} on {place} of {switch} drops {subject} by {entry}"
+            case FilterKind.ACL_OUT:
+                place = self._port(switch, egress, "acl_out")
+                return f"the outbound ACL {item.name} on {place} of {switch} drops {subject} by {entry}"
+            case FilterKind.SVI_IN | FilterKind.SVI_OUT:
+                direction = "inbound" if item.kind is FilterKind.SVI_IN else "outbound"
+                return (
+                    f"the {direction} ACL {item.name} on the VLAN interface of {switch} ({item.line}) drops "
+                    f"{subject} by {entry}"
+                )
+            case FilterKind.PROTECTED:
+                first, second = (self._port(switch, port, "protected") for port in (ingress, egress))
+                return f"{switch} drops {subject} because {first} and {second} are both protected ports"
+            case FilterKind.PRIVATE_VLAN:
+                place = self._port(switch, egress, "vlan", "vlans")
+                return (
+                    f"{switch} drops {subject} because {self._sender} is in private VLAN {item.name}, which "
+                    f"does not reach {place}; the private VLAN is defined at {item.line}"
+                )
+            case FilterKind.FIREWALL:
+                return (
+                    f"{switch} passes bridged packets to its host's firewall (br_netfilter), which drops "
+                    f"{subject} by `{rule.text}` ({item.line})"
+                )
+            case _:
+                assert_never(item.kind)
+
+    def _port(self, switch: str, name: str, *keys: str) -> str:
+        """Format a port with its peer and the line of the first of these settings that has one."""
+        port = next(port for port in self._case.scene.switches[switch].ports if port.name == name)
+        lines = dict(port.lines)
+        line = next((lines[key] for key in keys if key in lines), port.line)
+        place = f"port {self._case.towards(switch, name)}"
+        if not line:
+            return place
+        return f"{place[:-1]}, {line})" if place.endswith(")") else f"{place} ({line})"

@@ -1,0 +1,49 @@
+"""The filters of simulated switch ports, such as ACLs and private VLANs, applied at the link ends."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from multicast_harness.engine.model.cables import DatagramType, LinkEnd
+from multicast_harness.net.protocols.firewall.frames import packet_from_frame
+from multicast_harness.net.protocols.firewall.packet import Packet
+from multicast_harness.net.wire.membership import Address
+from multicast_harness.plan.resolve.addresses import mac_bytes
+from multicast_harness.plan.types._filtering import LinkFilter, link_filters
+from multicast_harness.plan.types.model import Plan
+
+_SOURCE_MAC = slice(6, 12)
+
+
+def install_link_filters(plan: Plan, ends: Mapping[tuple[str, str], LinkEnd]) -> None:
+    """Attach the filters of all switch ports to the link ends from which the filtered frames are sent."""
+    macs: dict[Address | str, bytes] = {
+        key: mac_bytes(host.mac)
+        for host in plan.hosts
+        for key in (host.name, host.address, host.address6, host.link_local)
+        if key is not None
+    }
+    for end, filters in link_filters(plan).items():
+        ends[end.device, end.port].filter = _EndFilter(filters, macs)
+
+
+class _EndFilter:
+    """The filters of one link end. They never change, so the result for each datagram type is cached."""
+
+    def __init__(self, filters: Sequence[LinkFilter], macs: Mapping[Address | str, bytes]) -> None:
+        self._filters = filters
+        self._macs = macs
+        self._results: dict[DatagramType, bool] = {}
+
+    def passes_frame(self, frame: bytes) -> bool:
+        """Return whether an IGMP, MLD or PIM frame passes."""
+        return self._passes(packet_from_frame(frame), frame[_SOURCE_MAC])
+
+    def passes(self, kind: DatagramType) -> bool:
+        """Return whether such datagrams pass."""
+        if kind not in self._results:
+            self._results[kind] = self._passes(kind.packet(), self._macs.get(kind.router or kind.source, b""))
+        return self._results[kind]
+
+    def _passes(self, packet: Packet, source_mac: bytes) -> bool:
+        return not any(item.dropping_rule(packet, source_mac) for item in self._filters)

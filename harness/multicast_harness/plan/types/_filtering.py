@@ -1,0 +1,149 @@
+"""Evaluate the filters of a plan's switches. The model, the labs and the explanations share this module."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from functools import lru_cache
+from ipaddress import IPv4Address, IPv6Address
+
+from multicast_harness.net.protocols.firewall.frames import packet_from_frame
+from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
+from multicast_harness.net.protocols.firewall.rules import PacketState
+from multicast_harness.net.wire.membership import Address
+from multicast_harness.plan.resolve.addresses import mac_bytes
+from multicast_harness.plan.types._filters import FilterRule, SwitchFilter
+from multicast_harness.plan.types.model import End, Plan, PlanHost, PlanSwitch
+
+_MESSAGE_TYPES = {4: (0x11, 0x16, 0x22), 6: (130, 131, 143)}
+"""The types of a query, a report for one group, and a report with group records, by IP version."""
+_ALL_HOSTS: dict[int, Address] = {4: IPv4Address("224.0.0.1"), 6: IPv6Address("ff02::1")}
+_ALL_ROUTERS: dict[int, Address] = {4: IPv4Address("224.0.0.22"), 6: IPv6Address("ff02::16")}
+_packet_in = lru_cache(maxsize=64)(packet_from_frame)
+
+
+@lru_cache(maxsize=4096)
+def _state_of(packet: Packet) -> PacketState:
+    return PacketState(Direction.IN, packet, ())
+
+
+def dropping_rule(rules: Iterable[FilterRule], packet: Packet) -> FilterRule | None:
+    """Return the rule that drops a packet, or None if the packet passes."""
+    state = _state_of(packet)
+    first = next((rule for rule in rules if all(map(state.matches, rule.conditions))), None)
+    return first if first is not None and first.drops else None
+
+
+def query_packet(source: Address) -> Packet:
+    """Return a general query from this address."""
+    return _message(source, _ALL_HOSTS[source.version], _MESSAGE_TYPES[source.version][0])
+
+
+def report_packet(source: Address, group: Address, *, records: bool) -> Packet:
+    """Return a report for a group. With ``records``, it is an IGMPv3 or MLDv2 report."""
+    _, single, several = _MESSAGE_TYPES[group.version]
+    return (
+        _message(source, _ALL_ROUTERS[group.version], several) if records else _message(source, group, single)
+    )
+
+
+def report_source(host: PlanHost, group: Address) -> Address:
+    """Return the source address of a host's reports for a group."""
+    return host.address if group.version == 4 else host.link_local or IPv6Address(0)
+
+
+def _message(source: Address, destination: Address, message_type: int) -> Packet:
+    is_mld = destination.version == 6
+    return Packet(
+        protocol=ICMPV6 if is_mld else IGMP,
+        source=source,
+        destination=destination,
+        message_type=message_type,
+        hop_by_hop=is_mld,
+    )
+
+
+class ForwardingFilters:
+    """The filters of one switch that depend on both the ingress port and the egress port."""
+
+    def __init__(self, switch: PlanSwitch) -> None:
+        self._filters = tuple(
+            (frozenset(item.ingress), frozenset(item.egress), item)
+            for item in switch.filters
+            if item.ingress and item.egress
+        )
+
+    def passes(self, ingress: str, egress: str, packet: Packet) -> bool:
+        """Return whether the switch may forward a packet from one port to another."""
+        return not any(
+            ingress in sources and egress in targets and dropping_rule(item.rules, packet)
+            for sources, targets, item in self._filters
+        )
+
+    def passes_frame(self, ingress: str, egress: str, frame: bytes) -> bool:
+        """Like ``passes``, but for an IGMP, MLD or PIM frame."""
+        return self.passes(ingress, egress, _packet_in(frame))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LinkFilter:
+    """A switch's filter for one direction of a link, restricted by the source MAC address of a frame.
+
+    The filter applies to the addresses in ``only`` (to all if it is empty), but never to ``exempt``.
+    """
+
+    planned: SwitchFilter
+    only: frozenset[bytes] = frozenset()
+    exempt: bytes = b""
+
+    def dropping_rule(self, packet: Packet, source_mac: bytes) -> FilterRule | None:
+        """Return the rule that drops a packet in a frame from this address, or None if it passes."""
+        if (self.only and source_mac not in self.only) or (self.exempt and source_mac == self.exempt):
+            return None
+        return dropping_rule(self.planned.rules, packet)
+
+
+def link_filters(plan: Plan) -> dict[End, list[LinkFilter]]:
+    """Return the filters for the frames that leave each link end.
+
+    They are the egress filters of that end, followed by the ingress filters of the far end.
+    """
+    filtering = [switch for switch in plan.switches if switch.filters]
+    macs = {switch.name: switch.mac for switch in plan.switches} | {
+        host.name: host.mac for host in plan.hosts
+    }
+    found: dict[End, list[LinkFilter]] = {}
+    for switch in filtering:
+        for item in (item for item in switch.filters if not item.ingress):
+            only = frozenset(mac_bytes(macs[name]) for name in item.senders)
+            outgoing = LinkFilter(planned=item, only=only, exempt=b"" if only else mac_bytes(switch.mac))
+            for port in item.egress:
+                found.setdefault(End(device=switch.name, port=port), []).append(outgoing)
+    for switch in filtering:
+        peers = {port.name: End(device=port.peer, port=port.peer_port) for port in switch.ports}
+        for item in (item for item in switch.filters if not item.egress):
+            incoming = LinkFilter(planned=item)
+            for port in item.ingress:
+                found.setdefault(peers[port], []).append(incoming)
+    return found
+
+
+def dropped_reports(switch: PlanSwitch, host: PlanHost, group: Address) -> bool | None:
+    """Return whether a switch's filters drop a host's reports before the switch learns from them.
+
+    Return None if that depends on the report's version or path. A switch that does not snoop floods the
+    reports to its neighbours, so all of its filters count.
+    """
+    packets = [report_packet(report_source(host, group), group, records=records) for records in (False, True)]
+    is_attached = switch.name == host.switch
+    possible = False
+    for item in switch.filters:
+        if item.egress and switch.snoops(group):
+            continue
+        if is_attached and item.ingress and host.port not in item.ingress:
+            continue
+        dropped = [dropping_rule(item.rules, packet) is not None for packet in packets]
+        if is_attached and not item.egress and all(dropped):
+            return True
+        possible |= any(dropped)
+    return None if possible else False

@@ -1,0 +1,82 @@
+"""ACLs, protected ports, private VLANs, bridge firewalls and blocking storm control in the model."""
+
+import pytest
+from multicast_harness.engine.runner import plan_file
+from multicast_harness.errors import ScenarioError
+
+from tests.model.filter_cases import CASES, scenario_text
+from tests.model.predicted import history_of, plan_of
+
+
+def lost_pairs(plan, cast):
+    """Return the sender and receiver of each pair that lost the last datagram, as in ``a>b``."""
+    history = history_of(plan)
+    (stream,) = (stream for stream in plan.streams if stream.cast.value == cast)
+    lost = set()
+    for sender in stream.senders:
+        flow = history.flow(stream.number, sender)
+        last = flow.sent[-1][1] - 1
+        for receiver in set(stream.receivers) - {sender}:
+            if receiver not in flow.heard or not flow.heard[receiver][last]:
+                lost.add(f"{sender}>{receiver}")
+    return lost
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_filters_drop_exactly_these_pairs(tmp_path, name):
+    case = CASES[name]
+    plan = plan_of(tmp_path, scenario_text(case))
+    assert lost_pairs(plan, "multicast") == set(case.multicast.split())
+    assert lost_pairs(plan, "unicast") == set(case.unicast.split())
+    reasons = [assumption.reason for assumption in plan.assumptions]
+    assert len(reasons) == bool(case.assumption), reasons
+    assert case.assumption in "".join(reasons)
+
+
+@pytest.mark.parametrize("name", ["acl-by-address", "protected", "private-over-a-trunk", "docker"])
+def test_individually_simulated_datagrams_are_filtered_alike(tmp_path, name):
+    case = CASES[name]
+    switch = "a-vmbr0" if name == "docker" else "sw"
+    delayed = f"timeline:\n  - {{at: 1s, impair: {{between: [a, {switch}], delay: 1ms}}}}\n"
+    plan = plan_of(tmp_path, scenario_text(case) + delayed)
+    assert lost_pairs(plan, "multicast") == set(case.multicast.split())
+    assert lost_pairs(plan, "unicast") == set(case.unicast.split())
+
+
+def test_filters_survive_the_plan_file(tmp_path):
+    plan = plan_of(tmp_path, scenario_text(CASES["acl-by-address"]))
+    (tmp_path / "plan.json").write_text(plan_file.dump(plan), encoding="utf-8")
+    assert plan_file.load(tmp_path / "plan.json") == plan
+
+
+@pytest.mark.parametrize(
+    ("network", "message"),
+    [
+        (
+            "switches: {sw: {profile: class-b, forward_firewall: {iptables: -P FORWARD DROP}}}",
+            "not a Linux bridge",
+        ),
+        ("bridges: {sw: {forward_firewall: {iptables: -A FORWARD -j MISSING}}}", "MISSING does not exist"),
+        ("bridges: {sw: {forward_firewall: {iptables: -P FORWARD DROP, host: x}}}", 'no node "x"'),
+        (
+            "switches: {sw: {profile: ovs, ports: {e1: {protected: on}, e2: {protected: on}}}}",
+            "not supported on a real Open vSwitch",
+        ),
+    ],
+)
+def test_unsupported_filters_are_rejected(tmp_path, network, message):
+    places = ('"sw:e1"', '"sw:e2"') if "ports" in network else ("sw", "sw")
+    text = f"""
+        scenario: Invalid filters
+        source: a test
+        duration: 5s
+        network:
+          {network}
+          nodes: {{a: {{on: {places[0]}}}, b: {{on: {places[1]}}}}}
+        traffic:
+          data: {{mesh: all, group: 239.192.0.7}}
+        expect:
+          - {{deliver: data, result: all}}
+    """
+    with pytest.raises(ScenarioError, match=message):
+        plan_of(tmp_path, text)
