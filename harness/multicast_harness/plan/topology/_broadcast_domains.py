@@ -7,7 +7,7 @@ visited, so the cost does not depend on the number of VLANs that a trunk allows.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from multicast_harness.plan.topology._port_channels import LogicalLink
 from multicast_harness.plan.topology._switch_ends import UNTAGGED, Chassis, Fault, HostEnd, SwitchEnd
@@ -25,11 +25,6 @@ class Crossing:
 
     domain: Domain
     tag: int
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class OneWayFault(Fault):
-    """A tag mismatch in which a real switch may still accept the frames of one direction."""
 
 
 def _egress(legs: Sequence[SwitchEnd], vlan: int | None) -> int | Fault:
@@ -58,9 +53,7 @@ def _enter(legs: Sequence[SwitchEnd], tag: int, sender: str) -> Crossing | Fault
         sends = "untagged, as its native VLAN" if reply == UNTAGGED else f"with the tag {reply}"
         expects = "untagged frames" if tag == UNTAGGED else f"the tag {tag}"
         text = f"{end.title} sends VLAN {vlan} {sends}, but {sender} expects {expects}"
-        line = end.fault(DisconnectionKind.TAG_MISMATCH, "native", text).line
-        kind = DisconnectionKind.TAG_MISMATCH
-        return OneWayFault(kind=kind, chassis=end.chassis.name, port=end.name, text=text, line=line)
+        return replace(end.fault(DisconnectionKind.TAG_MISMATCH, "native", text), one_way=True)
     return Crossing(domain=(end.chassis, vlan), tag=tag)
 
 

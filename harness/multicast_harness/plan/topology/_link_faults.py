@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from multicast_harness.assumptions import AssumptionKind
 from multicast_harness.plan.resolve.device_names import domain_name
 from multicast_harness.plan.resolve.names import ErrorCollector
-from multicast_harness.plan.topology._broadcast_domains import Crossing, Domain, OneWayFault, attach_host
+from multicast_harness.plan.topology._broadcast_domains import Crossing, Domain, attach_host
 from multicast_harness.plan.topology._port_channels import LogicalLink
 from multicast_harness.plan.topology._port_model import PortModel
 from multicast_harness.plan.topology._switch_ends import Fault, HostEnd, SwitchEnd
@@ -42,8 +42,8 @@ def list_disconnections(model: PortModel, errors: ErrorCollector) -> tuple[Disco
                 faults = [*filter(None, (link.shutdown,)), *_native_faults(near, far, domain, crossing)]
             found += ((fault, domain, far.chassis.name, link) for fault in faults)
     for fault, _, _, source in found:
-        if source is not None and isinstance(fault, OneWayFault):
-            errors.assume(source.link.loc, AssumptionKind.STAND_IN, _ONE_WAY, line=_cited(fault, source))
+        if source is not None and fault.one_way:
+            errors.assume(source.link.loc, AssumptionKind.STAND_IN, _ONE_WAY)
         elif source is not None and fault.kind is DisconnectionKind.NATIVE_MISMATCH:
             errors.assume(source.link.loc, AssumptionKind.STAND_IN, _PVST)
     return tuple(
@@ -59,12 +59,6 @@ def list_disconnections(model: PortModel, errors: ErrorCollector) -> tuple[Disco
         )
         for fault, (chassis, vlan), peer, _ in found
     )
-
-
-def _cited(fault: Fault, link: LogicalLink) -> str:
-    """Return the configuration line of a fault, or an empty string if it is a line of the scenario file."""
-    ends = (*link.legs(0), *link.legs(1))
-    return fault.line if any(fault.line in end.port.lines.values() for end in ends) else ""
 
 
 def _svi_faults(domain: Domain) -> Iterator[Fault]:

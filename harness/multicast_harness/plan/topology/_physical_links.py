@@ -109,7 +109,7 @@ class LinkReader:
     def _named_end(self, place: _Place) -> SwitchEnd:
         chassis = place.chassis
         name = chassis.channels.get(place.port, place.port)
-        port, peer = chassis.written.ports[name], chassis.written.mlag_peer
+        port, peer = chassis.ports[name], chassis.written.mlag_peer
         return SwitchEnd(
             chassis=chassis,
             name=name,
@@ -263,7 +263,7 @@ class LinkReader:
                 continue
             loc = (*chassis.loc, "bond")
             name = bond.port or "bond0"
-            port = chassis.written.ports.get(name)
+            port = chassis.ports.get(name)
             if (port is None and bond.port is not None) or (port is not None and port.members):
                 message = f'the bond needs an entry {name} without "members" under "ports"'
                 self._errors.add((*loc, "port"), message)

@@ -168,7 +168,7 @@ def _members(ends: list[AnyEnd], switches: Mapping[str, Chassis]) -> list[AnyEnd
     if first.port.mlag is not None and peer is not None:
         legs += [
             replace(first, chassis=peer, name=name, port=port)
-            for name, port in peer.written.ports.items()
+            for name, port in peer.ports.items()
             if port.mlag == first.port.mlag and port.members
         ]
     return [replace(leg, member=member) for leg in legs for member in leg.port.members]
@@ -221,21 +221,21 @@ def _resolve_split(
 ) -> None:
     """Disconnect the links of a port-channel whose members lead to different logical ports.
 
-    LACP selects one partner, and prefers one that answers. A static port-channel of a switch sends each frame
-    to only one of its peers, which then lose the other frames.
+    LACP selects one partner, and prefers one that answers. A static port-channel sends each frame to only one
+    of its peers, so each of them misses the other frames.
     """
     end = sharing[0][1]
     usable = [index for index, _ in sharing if bundles[index].fault is None]
     usable.sort(key=lambda index: not all(map(channel_mode, bundles[index].members[0])))
-    is_static_switch = channel_mode(end) == "off" and not _is_linux(end)
-    for index in usable if is_static_switch else usable[1:]:
+    is_static = channel_mode(end) == "off"
+    for index in usable if is_static else usable[1:]:
         bundle = bundles[index]
         text = f"the members of {end.title} lead to ports that are not one port-channel"
         if isinstance(end, HostEnd):
             text = f"the bond of {end.title} leads to ports that are not one port-channel"
-        blamed = end if isinstance(end, SwitchEnd) and is_static_switch else bundle.b
+        blamed = end if isinstance(end, SwitchEnd) and is_static else bundle.b
         bundles[index] = replace(bundle, fault=blamed.fault(DisconnectionKind.LAG_MISMATCH, "members", text))
-        outcome = "all of its links are" if is_static_switch else "all links but those to the first port are"
+        outcome = "all of its links are" if is_static else "all links but those to the first port are"
         errors.assume(bundle.link.loc, AssumptionKind.STAND_IN, f"{text}, so {outcome} treated as down")
 
 

@@ -7,7 +7,7 @@ that drops the frame is returned as a ``Fault``, with the configuration line tha
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from multicast_harness.plan.resolve.names import Loc
@@ -21,13 +21,15 @@ UNTAGGED = 0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Fault:
-    """A setting that drops frames. The fields have the same meaning as in ``Disconnection``."""
+    """A setting that drops frames. Most fields have the same meaning as in ``Disconnection``."""
 
     kind: DisconnectionKind
     chassis: str
     port: str
     text: str
     line: str
+    one_way: bool = False
+    """Whether a real switch may still accept the frames of one direction."""
 
 
 @dataclass(frozen=True, kw_only=True, eq=False)
@@ -65,6 +67,14 @@ class Chassis:
         if not self.has_vlans:
             return (None,)
         return tuple(dict.fromkeys(map(self.primary, self.written.vlans or (DEFAULT_VLAN,))))
+
+    @cached_property
+    def ports(self) -> Mapping[str, SwitchPort]:
+        """The named ports. On a switch that is not VLAN-aware, each is in effect a trunk with all VLANs."""
+        ports = self.written.ports
+        if self.written.vlan_aware:
+            return ports
+        return {name: port.model_copy(update={"mode": "trunk"}) for name, port in ports.items()}
 
     @cached_property
     def numbers(self) -> Mapping[str, int]:
@@ -159,8 +169,9 @@ class SwitchEnd:
             return fault
         if self.port.mode != "trunk":
             if tag != UNTAGGED:
-                text = f"{self.title} is not a trunk, so it drops frames that are tagged with VLAN {tag}"
-                return self.fault(DisconnectionKind.TAG_MISMATCH, "mode", text)
+                text = f"{self.title} is not a trunk, so it does not carry frames tagged with VLAN {tag}"
+                fault = self.fault(DisconnectionKind.TAG_MISMATCH, "mode", text)
+                return replace(fault, one_way=tag == self.untagged_vlan)
             if not self.chassis.has_vlans:
                 return None
             return self._vlan_fault(self.port.vlan, "vlan") or self.chassis.primary(self.port.vlan)

@@ -247,6 +247,7 @@ STATIC = ("Gi2: {vlan: 60}", "Po5: {vlan: 40, members: [Gi5, Gi6]}")
         ([bond("active-backup", "alder:Gi1", "alder:Gi3")], True, False),
         ([bond("802.3ad", "alder:Gi1", "alder:Gi3")], True, True),
         ([bond("802.3ad", "alder:Gi1", "birch.40")], True, True),
+        ([bond("balance-xor", "alder:Gi1", "alder:Gi3")], False, True),
         ([STATIC, bond("802.3ad", "alder:Gi5", "alder:Gi6")], False, True),
         ([CHANNEL, bond("balance-xor", "alder:Gi5", "alder:Gi6")], False, True),
         ([CHANNEL, bond("active-backup", "alder:Gi5", "alder:Gi6")], False, True),
@@ -312,6 +313,38 @@ def test_a_bridge_has_every_vlan_that_its_port_allows(planned):
     plan = planned(*bridge("ports: {bond0: {mode: trunk, vlans: 2-4094}}", "vlan: 40, tagged: on"))
     assert ("br.40", "alder.40") in lanes(plan)
     assert [port.tagged for port in plan.switch("br.40").ports] == [True, True]
+
+
+def test_the_named_ports_of_a_plain_bridge_pass_tags(planned):
+    plan = planned(*bridge("vlan_aware: off, ports: {bond0: {}}"))
+    assert ("br.40", "alder.40") in lanes(plan)
+    assert [port.tagged for port in plan.switch("br.40").ports] == [True, True]
+
+
+@pytest.mark.parametrize(("native", "reached"), [("1", {"alder.1"}), ("60", {"alder.60"}), ("999", set())])
+def test_the_untagged_queries_of_a_bridge_arrive_in_the_native_vlan(planned, native, reached):
+    plan = planned(
+        *bridge("vlan_snooping: off, querier: on, ports: {bond0: {mode: trunk, vlans: 40}}"),
+        ("Gi1: {mode: trunk,", f"Gi1: {{mode: trunk, native: {native},"),
+        ("bridges: {", "bridges: {other: {vlan_snooping: off, ports: {up: {mode: trunk}}}, "),
+        ("    n2:", "    n3: {on: other.40}\n    n2:"),
+        (LINK, LINK + ', ["other:up", birch]'),
+    )
+    domains = (switch for switch in plan.switches if switch.querier_group == "br")
+    untagged = {port.peer for switch in domains for port in switch.ports if not port.tagged}
+    assert untagged == {"n1", *reached}
+
+
+@pytest.mark.parametrize(("snooping", "is_planned"), [("off", True), ("on", False)])
+def test_a_querier_in_an_unused_vlan_is_planned_if_it_can_affect_a_bridge(planned, snooping, is_planned):
+    plan = planned(
+        *bridge(f"vlan_snooping: {snooping}, ports: {{bond0: {{mode: trunk}}}}"),
+        ("50: {}", "50: {querier: on}"),
+    )
+    assert [switch.name for switch in plan.switches if switch.vlan == 50] == [
+        "alder.50",
+        "br.50",
+    ] * is_planned
 
 
 def test_the_native_vlan_of_a_bridge_needs_no_listing(planned):

@@ -1,0 +1,61 @@
+"""The init process for ``real_ports.py``. It builds each network and records which broadcasts arrive.
+
+Like the reference guest, whose helpers it uses, it shares no code with the product.
+"""
+
+import json
+import os
+import socket
+import sys
+import time
+import traceback
+from contextlib import suppress
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).parents[1] / "tests" / "reference"))
+import guest
+
+PORT = 5405
+NEGOTIATION_S = 10
+
+
+def measure(case):
+    """Return the (sender, receiver) pairs between which a broadcast arrives."""
+    for name in case["namespaces"]:
+        guest.add_namespace(name)
+    for namespace, tool, commands in case["steps"]:
+        guest.configure({"in": namespace, "program": tool, "lines": commands})
+    time.sleep(NEGOTIATION_S)
+    sockets = {}
+    for host, (namespace, device) in case["hosts"].items():
+        with guest.inside(namespace):
+            sockets[host] = socket.socket(socket.AF_INET, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
+        sockets[host].setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+        sockets[host].setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, device.encode())
+        sockets[host].bind(("", PORT))
+    for host, opened in sockets.items():
+        with suppress(OSError):  # the host has no link
+            opened.sendto(host.encode(), ("10.0.0.255", PORT))
+    time.sleep(1)
+    pairs = set()
+    for host, opened in sockets.items():
+        with opened, suppress(BlockingIOError):
+            while True:
+                pairs.add((opened.recv(64).decode(), host))
+    for name in case["namespaces"]:
+        os.close(guest.namespaces.pop(name))
+        guest.checked(guest.libc.umount2(f"/run/netns/{name}".encode(), 0))
+    return sorted(pair for pair in pairs if pair[0] != pair[1])
+
+
+if __name__ == "__main__":
+    try:
+        job = json.loads(Path(sys.argv[1], "job.json").read_text())
+        guest.prepare(Path(job["ifupdown2"]))
+        result = {"pairs": [measure(case) for case in job["cases"]]}
+    except Exception:  # noqa: BLE001  the host reports it
+        result = {"error": traceback.format_exc()}
+    guest.mount("none", "/run", "hostfs", options=sys.argv[1])
+    Path("/run/result.json").write_text(json.dumps(result))
+    guest.libc.sync()
+    guest.libc.reboot(guest.POWER_OFF)
