@@ -6,6 +6,7 @@ whose methods were renamed.
 
 from __future__ import annotations
 
+from importlib import import_module
 from importlib.machinery import ModuleSpec
 from types import ModuleType
 from typing import Any
@@ -37,6 +38,9 @@ class _AliasingLoader:
             if "." in old:
                 owner, _, member = old.partition(".")
                 members.setdefault(owner, {})[member] = new
+            elif ":" in new:
+                adapter, _, name = new.partition(":")
+                setattr(module, old, getattr(import_module(f"{__package__}.{adapter}"), name))
             else:
                 setattr(module, old, getattr(module, new))
         for owner, renamed in members.items():

@@ -610,7 +610,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     "ingest.draft.switch_settings": {"of_vlan": "vlan_settings"},
     "ingest.draft.updates": {"missing": "missing_entries", "updated": "update_scenario"},
     "ingest.draft.uplinks": {"is_in": "is_in_subnet", "names_of": "possible_host_names"},
-    "ingest.input_files": {"Given": "ParsedInputs", "take": "parse_input_file"},
+    "ingest.input_files": {"Given": "ParsedInputs", "take": "_inputs:take"},
     "ingest.outputs.base.output_format": {
         "Shape": "OutputFormat",
         "Sheet": "ParseContext",
@@ -1176,4 +1176,8 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     "workflows.what_if.table": {"Answered": "ResultTable"},
     "workflows.what_if.values": {"MOST_VALUES": "MAX_VALUES"},
 }
-"""Maps a current module to its old names and their successors. ``Class.old`` uses the current class name."""
+"""Maps a current module to its old names and their successors.
+
+``Class.old`` uses the current class name. A successor of the form ``module:name`` is an adapter in this
+package.
+"""

@@ -5,7 +5,9 @@ from importlib import import_module
 from importlib.util import module_from_spec, spec_from_file_location
 from inspect import getattr_static
 from pathlib import Path
+from pkgutil import resolve_name
 
+import click
 import multicast_harness
 import pytest
 from multicast_harness._compat import _aliases
@@ -61,9 +63,17 @@ def test_every_alias_in_the_table_is_applied():
         for old, new in renamed.items():
             owner, _, member = old.rpartition(".")
             namespace = getattr(module, owner) if owner else module
-            assert getattr_static(namespace, member) is getattr(module, new, None) or (
-                owner and getattr_static(namespace, member) is getattr_static(namespace, new)
-            ), f"{name}: {old}"
+            if ":" in new:
+                successor = resolve_name(f"multicast_harness._compat.{new}")
+            else:
+                successor = getattr_static(namespace, new)
+            assert getattr_static(namespace, member) is successor, f"{name}: {old}"
+
+
+def test_take_raises_the_released_exception(tmp_path):
+    given = import_module("multicast_harness.cli.given")
+    with pytest.raises(click.BadParameter, match="no such file"):
+        given.take(given.Given(), str(tmp_path / "missing.cfg"), "")
 
 
 def test_no_alias_hides_a_current_name():
