@@ -82,11 +82,13 @@ def test_what_it_lost_is_explained(planned):
     assert found.status is Status.FAILED
     assert found.first_wrong is not None
     assert (found.first_wrong.receiver, found.first_wrong.at_s) == ("a1", 10.0)
-    assert found.cause.startswith("it did not come: the cable c1 - sw2:p2 is down since")
+    assert found.cause.startswith("The link c1 - sw2:p2 has been down since")
 
 
 def test_a_program_that_nobody_can_install_is_refused(planned):
     plan = planned()
     (tool,) = plan.tools
-    with pytest.raises(HostError, match="heartbeat, which alive runs"):
+    with pytest.raises(
+        HostError, match=("alive has tool: system, but heartbeat is only available as a built-in")
+    ):
         check_tools(replace(plan, tools=(replace(tool, made=Made.SYSTEM),)))

@@ -56,7 +56,7 @@ def test_nothing_goes_through_a_node_while_the_tree_changes(history):
     seen = history(RING)
     stop, delivered = why(seen, "a", "b", 25.0)
     assert delivered is False
-    assert "blocked by the spanning tree" in " ".join((stop.why, *stop.because))
+    assert "blocked by spanning tree" in " ".join((stop.why, *stop.because))
     assert why(seen, "a", "b", 50.0) == (None, True)
 
 
@@ -64,5 +64,5 @@ def test_a_static_bond_loses_the_queries_that_take_its_silent_cable(history):
     """The querier's address ends in 01 and its MAC address too: by layer2 its queries take eno1."""
     stop, delivered = why(history(STATIC.replace("CABLE", "eno1")), "b", "a", 299.0)
     assert delivered is False
-    assert "aged out" in stop.because[0]
-    assert "loses all that goes by a:eno1 (hash layer2)" in stop.because[-1]
+    assert "expired" in stop.because[0]
+    assert "drops all frames sent over a:eno1 (hash layer2)" in stop.because[-1]

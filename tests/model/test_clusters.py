@@ -50,11 +50,11 @@ def test_what_is_so_passes_and_what_is_not_fails(planned):
     verdicts = predict(plan).outcome.verdicts
     passed, failed = Status.PASSED, Status.FAILED
     assert [one.status for one in verdicts] == [passed, passed, failed, failed, failed]
-    assert verdicts[2].expected == "ring at 55.0 s: all 3 nodes in one ring"
-    assert verdicts[2].got == "ring at 55.0 s: a ring of n1 n2; a ring of n3"
+    assert verdicts[2].expected == "ring at 55.0 s: all 3 nodes are in one ring"
+    assert verdicts[2].got == "ring at 55.0 s: n1 and n2 are in a separate ring; n3 is in a separate ring"
     assert verdicts[3].got == "ring at 55.0 s: quorate: n1 n2"
     assert (verdicts[2].first_wrong.sender, verdicts[2].first_wrong.receiver) == ("n3", "n1")
-    assert "loses all multicast since 20.0 s" in verdicts[2].cause
+    assert "The link n3 - sw1:p3 drops all multicast, starting at 20.0 s (line 12)" in verdicts[2].cause
 
 
 @pytest.mark.parametrize(
@@ -72,7 +72,7 @@ def test_a_machine_that_was_later_than_the_token_may_have_broken_the_ring(planne
     late = HostDisturbance(at_s=30.0, what="late", late_s=late_s)
     (verdict,) = judge(found.outcome.plan, (*records, late, ended))
     assert verdict.status is status
-    assert ("ring breaks when its token is 3.65 s late" in verdict.machine) is (status is Status.INCONCLUSIVE)
+    assert ("the corosync token timeout of 3.65 s" in verdict.machine) is (status is Status.INCONCLUSIVE)
 
 
 def test_a_late_node_joins_the_ring(planned):
@@ -87,9 +87,12 @@ def test_a_late_node_joins_the_ring(planned):
 @pytest.mark.parametrize(
     ("setting", "cause"),
     [
-        ("port: 5407", "n2: runs corosync at port 5407, and n1 sends to port 5405"),
-        ("cluster_name: other", "n2 runs corosync in 239.192.13.121, and n1 sends to 239.192.51.208"),
-        ("transport: udpu", "n2 is no member of"),
+        ("port: 5407", "n2 runs corosync on port 5407, but n1 sends to port 5405"),
+        (
+            "cluster_name: other",
+            ("n2 runs corosync with the group 239.192.13.121, but n1 sends to 239.192.51.208"),
+        ),
+        ("transport: udpu", "n2 never joins 239.192.51.208"),
     ],
 )
 def test_who_does_not_hear_a_node_that_is_configured_otherwise_is_told_why(planned, setting, cause):
@@ -116,14 +119,18 @@ def test_votes_decide_who_goes_on(planned, votes, quorate):
 @pytest.mark.parametrize(
     ("expected", "more", "message"),
     [
-        ("cluster: fast, at: 5s, ring: whole", "", "fast is omping, which forms no cluster"),
-        ("cluster: ring, at: 5s, ring: {n9: all}", "", 'no node "n9"'),
-        ("cluster: ring, at: 5s, since: 5s, new_rings: 0", "", "5 s is not before 5 s"),
-        ("cluster: ring, at: 5s", "", "nothing to judge"),
+        ("cluster: fast, at: 5s, ring: whole", "", "fast runs omping, which does not form a cluster"),
+        ("cluster: ring, at: 5s, ring: {n9: all}", "", 'unknown node "n9"'),
+        ("cluster: ring, at: 5s, since: 5s, new_rings: 0", "", "must be earlier than"),
+        ("cluster: ring, at: 5s", "", "checks nothing"),
         ("cluster: ring, at: 5s, ring: whole", ", two_node: on", "the cluster has 3 nodes"),
-        ("cluster: ring, at: 5s, ring: whole", ', config: "totem {"', "its line 1: the section totem"),
-        ("cluster: ring, at: 5s, ring: whole", ", except: {n9: {port: 5407}}", 'no node "n9"'),
-        ("cluster: ring, at: 5s, ring: whole", ", votes: {n9: 2}", 'no node "n9"'),
+        (
+            "cluster: ring, at: 5s, ring: whole",
+            ', config: "totem {"',
+            "line 1 of the cluster configuration: the section totem",
+        ),
+        ("cluster: ring, at: 5s, ring: whole", ", except: {n9: {port: 5407}}", 'unknown node "n9"'),
+        ("cluster: ring, at: 5s, ring: whole", ", votes: {n9: 2}", 'unknown node "n9"'),
     ],
 )
 def test_mistakes(planned, expected, more, message):
@@ -141,5 +148,8 @@ def test_a_configuration_counts_where_the_scenario_says_nothing(planned):
     ring = plan.tools[0]
     assert (ring.cluster_name, ring.transport.value, ring.net_mtu, ring.port) == ("pve", "udpu", 1400, 5410)
     assert [one.message for one in plan.warnings if "tokn" in one.message] == [
-        'its line 6: corosync knows no tokn in totem, and ignores it; did you mean "token"?'
+        (
+            "line 6 of the cluster configuration: corosync ignores the "
+            'unknown key tokn in totem; did you mean "token"?'
+        )
     ]

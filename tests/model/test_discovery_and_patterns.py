@@ -46,11 +46,11 @@ def test_who_starts_late_finds_nobody_and_is_told_why(planned):
     verdicts = predict(plan).outcome.verdicts
     passed, failed = Status.PASSED, Status.FAILED
     assert [one.status for one in verdicts] == [passed, passed, failed, failed]
-    assert verdicts[2].expected == "n3 finds all others within 5.0 s"
-    assert verdicts[2].got == "n3 does not find n1 n2"
+    assert verdicts[2].expected == "n3 discovers all peers within 5.0 s"
+    assert verdicts[2].got == "n3 never discovered n1 and n2"
     assert verdicts[2].first_wrong.sender == "n3"
-    assert "no switch, router or host of this network runs a querier" in verdicts[2].cause
-    assert verdicts[3].got == "n1 finds n2 after 0.0 s"
+    assert "No switch, router or host in the network runs an IGMP querier" in verdicts[2].cause
+    assert verdicts[3].got == "n1 discovered n2 after 0.0 s"
 
 
 @pytest.mark.parametrize("name", list(PATTERNS))
@@ -76,13 +76,13 @@ def test_what_is_written_goes_before_the_pattern(planned):
     ("traffic", "expected", "message"),
     [
         ("pattern: hazelcst", "{found: members}", 'did you mean "hazelcast"'),
-        ("pattern: 7", "{found: members}", "7 is no pattern"),
-        ("pattern: keepalived", REACHES, "one node sends it: write senders: n1"),
-        ("pattern: vxlan", "{found: members}", "write group: 239.1.1.1"),
+        ("pattern: 7", "{found: members}", "unknown pattern .7."),
+        ("pattern: keepalived", REACHES, "has a single sender.*senders: n1"),
+        ("pattern: vxlan", "{found: members}", "add a key such as .group: 239.1.1.1"),
         ("pattern: wildfly", "{found: members}", "members is"),
-        ("pattern: hazelcast, starts: {n9: 5s}", "{found: members}", 'no node "n9"'),
-        ("pattern: hazelcast, start: 9s, starts: {n3: 5s}", "{found: members}", "n3 starts at 5 s"),
-        ("pattern: hazelcast", "{found: members, at: 5s}", "it is within: 5s"),
+        ("pattern: hazelcast, starts: {n9: 5s}", "{found: members}", 'unknown node "n9"'),
+        ("pattern: hazelcast, start: 9s, starts: {n3: 5s}", "{found: members}", "n3 cannot start at 5 s"),
+        ("pattern: hazelcast", "{found: members, at: 5s}", "use .within: 5s. instead"),
     ],
 )
 def test_mistakes(planned, traffic, expected, message):

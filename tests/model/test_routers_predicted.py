@@ -44,14 +44,23 @@ REACHED = {
     "ten": "bc",
 }
 WHY = {
-    "one": "r1: drops it: its TTL is 1",
-    "two": "r2: drops it: its TTL is 1",
-    "three": "r2: drops it: its TTL is 2, and only what has more than 2 passes from up to down",
-    "four": "sw3: p1 (to c) is a member of 239.1.1.4",
-    "other": "r2: keeps it: it has no route for 239.2.1.1 from up to down",
-    "link": "r1: keeps it: 224.0.0.9 stays in its network, whatever its TTL is",
-    "long": "r2: drops it: it has 1428 bytes, more than the MTU of down, 1300",
-    "nine": "c: its own firewall drops it",
+    "one": "The router r1 drops the datagram because it arrives with a TTL of 1",
+    "two": "The router r2 drops the datagram because it arrives with a TTL of 1",
+    "three": (
+        "The router r2 drops the datagram because its TTL of 2 does not "
+        "exceed the threshold of 2 for the route from up to down"
+    ),
+    "four": "Port p1 (to c) on sw3 is a member port for 239.1.1.4",
+    "other": "The router r2 has no multicast route for 239.2.1.1 from up to down",
+    "link": (
+        "The router r1 does not forward 224.0.0.9, regardless of "
+        "the TTL, because the group has link-local scope"
+    ),
+    "long": "The router r2 drops the packet because its 1428 bytes exceed the MTU of 1300 on down",
+    "nine": (
+        "c drops the datagram in its firewall (rule: iptables -A "
+        "INPUT -d 239.1.1.9 -m ttl --ttl-lt 8 -j DROP)"
+    ),
 }
 
 
@@ -86,6 +95,6 @@ def test_a_router_that_does_not_get_the_group_has_no_router_port(tmp_path):
     assert (found.stopped_at.device, found.delivered) == ("sw1", False)
     assert (
         found.stopped_at.why
-        == "p2 (to r1) is no member of 239.1.1.4 and no router port; members are elsewhere"
+        == "port p2 (to r1) on sw1 is neither a member port for 239.1.1.4 nor a router port"
     )
-    assert found.stopped_at.because[0].startswith("no query ever made it one: nobody asks")
+    assert found.stopped_at.because[0].startswith("sw1 has never received a query")

@@ -144,7 +144,7 @@ def test_a_second_omping_on_a_host_finds_its_port_taken(tmp_path):
     run = Predicted(plan, tool(count=10), tool(number=3, hosts=("a1", "b1"), start_s=2.0, count=3))
     assert run.figures("unicast", tool=2) == everybody(PAIRS, (10, 10))
     assert run.statuses(tool=3) == {"a1": (1, 2.0), "b1": (1, 2.0)}
-    assert run.said("a1", tool=3) == ["Can't open its sockets: Address already in use"]
+    assert run.said("a1", tool=3) == ["Can't open sockets: Address already in use"]
 
 
 def test_what_still_runs_at_the_end_is_interrupted_and_says_its_figures(tmp_path):
@@ -245,4 +245,4 @@ def test_the_same_seed_gives_the_same_records_in_every_process(tmp_path):
         for seed in ("0", "1", "2")
     }
     assert len(found) == 1
-    assert found.pop().count("ToolAnswered") > 20
+    assert found.pop().count("ToolReplies") > 20

@@ -126,7 +126,7 @@ def test_a_program_that_has_ended_hears_nothing_and_leaves(tmp_path):
     told = []
     world = run(network(tmp_path), [("a1", asks), ("b1", hears)], told)
     assert len(hears.heard) == 3
-    assert [type(effect).__name__ for effect, _ in told] == ["Join", "Ended"]
+    assert [type(effect).__name__ for effect, _ in told] == ["Join", "ProgramExited"]
     assert not world.network.hosts["b1"].hears(GROUP, ip_address(A))
 
 

@@ -52,8 +52,11 @@ def test_to_the_group_it_gets_as_far_as_its_ttl(predicted):
     assert heard(near, "totem", 100) == ["guest2"]
     assert heard(far, "totem", 100) == ["guest2", "guest3"]
     why = explain(near, stream(near, "totem"), "guest1", "guest3", 100.0).stopped_at
-    assert why.why == "h1 sends it in a packet of its own to 239.0.0.5, for h3, which does not get there"
-    assert why.because[0] == "r1: drops it: its TTL is 1"
+    assert why.why == (
+        "h1 encapsulates the datagram and sends it to the underlay group "
+        "239.0.0.5, but the outer packet does not reach h3"
+    )
+    assert why.because[0] == "r1 drops the datagram because it arrives with a TTL of 1"
 
 
 def test_unicast_passes_after_the_group_is_forgotten_if_it_ever_passed(predicted):
@@ -63,7 +66,10 @@ def test_unicast_passes_after_the_group_is_forgotten_if_it_ever_passed(predicted
     rows = history.flow(pings.number, "guest1").heard
     assert (bool(rows["guest2"][280]), "guest3" in rows) == (True, False)
     why = explain(history, pings, "guest1", "guest3", 280.0).stopped_at.why
-    assert why == "h1 has never heard guest3, so it sends it to 239.0.0.5, which does not get there"
+    assert why == (
+        "h1 has not learned the MAC address of guest3, so it floods the datagram to the "
+        "underlay group 239.0.0.5, but the outer packet does not reach h3"
+    )
 
 
 def test_queries_of_the_guests_network_are_lost_with_its_group(predicted):
@@ -72,7 +78,14 @@ def test_queries_of_the_guests_network_are_lost_with_its_group(predicted):
     history = predicted(*text)
     assert (heard(history, "totem", 200), heard(history, "totem", 270)) == (["guest2"], [])
     reasons = explain(history, stream(history, "totem"), "guest2", "guest1", 600.0).stopped_at.because
-    assert any("lan5 loses them: what h1 sends to 239.0.0.5 does not get to h2" in one for one in reasons)
+    assert any(
+        (
+            "lan5 loses reports and queries because packets from h1 "
+            "to the underlay group 239.0.0.5 do not reach h2"
+        )
+        in one
+        for one in reasons
+    )
 
 
 def test_a_hypervisors_cable_cuts_its_guests_off(predicted):
@@ -86,5 +99,5 @@ def test_a_hypervisors_cable_cuts_its_guests_off(predicted):
 
 def test_chance_below_it_needs_a_lab(tmp_path):
     lossy = SCENARIO.replace("nodes: {h: {count: 3,", "nodes: {h: {count: 3, impair: {loss: 5%},")
-    assert "does not follow the frames of a VXLAN" in refusals(plan_of(tmp_path, lossy))[0]
+    assert "cannot simulate in a VXLAN underlay" in refusals(plan_of(tmp_path, lossy))[0]
     assert refusals(plan_of(tmp_path, SCENARIO)) == ()

@@ -304,7 +304,7 @@ def test_what_this_machine_can_have_lost_is_a_doubt():
     assert found.agreement is Agreement.INCONCLUSIVE
     assert not found.passes
     (doubt,) = found.doubts
-    assert "this machine dropped 3 frames (receive buffer of n2)" in doubt
+    assert "this host dropped 3 frames during the run (receive buffer of n2)" in doubt
 
 
 def test_what_this_machine_lost_elsewhere_is_none():

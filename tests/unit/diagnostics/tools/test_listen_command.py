@@ -56,7 +56,7 @@ def test_a_capture_with_a_querier(capture, capsys):
         f"{file}: listened for 130 s\n"
         "IGMP: querier 10.0.0.254 sent queries at 3.1 s, 128.1 s (IGMP v2, every 125 s)\n"
         "    MAC 02:00:00:00:00:01, max response time 10 s\n"
-        "members heard:\n"
+        "reported groups:\n"
         "    239.192.1.1: 10.0.0.1 (v2, last at 130.0 s)\n"
     )
 
@@ -65,8 +65,8 @@ def test_a_capture_without_one_says_so_and_what_it_fits(capture, capsys):
     file = capture((0, REPORT), (130, REPORT))
     assert main(["--read", file]) == ExitCode.FAILED
     out = capsys.readouterr().out
-    assert "IGMP: no querier heard for 130 s\n" in out
-    assert "MLD: no querier heard for 130 s\n" in out
+    assert "IGMP: no querier seen for 130 s\n" in out
+    assert "MLD: no querier seen for 130 s\n" in out
     assert "snooping without a querier: no query was received for 130 s" in out
     assert "fix: enable a querier in this VLAN" in out
 
@@ -74,8 +74,8 @@ def test_a_capture_without_one_says_so_and_what_it_fits(capture, capsys):
 def test_too_short_a_time_fits_nothing(capture, capsys):
     assert main(["--read", capture((0, REPORT), (2, REPORT))]) == ExitCode.FAILED
     out = capsys.readouterr().out
-    assert "no querier heard for 2 s" in out
-    assert "causes that fit" not in out
+    assert "no querier seen for 2 s" in out
+    assert "possible causes" not in out
 
 
 def test_count_ends_at_that_query(capture, capsys):
@@ -127,7 +127,7 @@ def test_a_capture_that_is_cut_is_read_up_to_there(capture, capsys):
     path.write_bytes(path.read_bytes()[:-3])
     assert main(["--read", str(path)]) == ExitCode.PASSED
     assert (
-        "the capture ends inside a frame; the rest of the capture could not be read"
+        "the capture file is truncated in the middle of a frame; the rest of the capture could not be read"
         in capsys.readouterr().out
     )
 
@@ -139,7 +139,7 @@ def test_a_capture_that_is_cut_is_read_up_to_there(capture, capsys):
             b"\x0a\x0d\x0d\x0a" + bytes(40),
             "pcapng file, but only pcap is supported; convert it with editcap -F pcap",
         ),
-        (struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 113), "link type 113 is not Ethernet"),
+        (struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 113), "unsupported link type 113"),
         (b"listened for 130 s, and wrote it down", "the file is not a pcap capture"),
         (b"", "the file is too short"),
     ],
@@ -199,7 +199,7 @@ def test_needs_the_standard_library_only(tmp_path):
         command, capture_output=True, text=True, cwd=tmp_path, timeout=60, check=False, env=dict(os.environ)
     )
     assert (ended.returncode, ended.stderr) == (ExitCode.FAILED, "")
-    assert "no querier heard for 7.3 s" in ended.stdout
+    assert "no querier seen for 7.3 s" in ended.stdout
 
 
 _ALONE = """\

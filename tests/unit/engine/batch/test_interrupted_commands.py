@@ -45,11 +45,13 @@ def test_ctrl_c_leaves_what_was_predicted(begin, tmp_path):
     first.send_signal(signal.SIGINT)
     _, told = first.communicate(timeout=60)
     assert first.returncode == ExitCode.INTERRUPTED
-    assert told.splitlines()[-1] == "what was predicted is kept: the same command goes on from there"
+    assert told.splitlines()[-1] == (
+        "the completed predictions are cached; run the same command again to resume"
+    )
     before = {file.name: file.stat().st_mtime_ns for file in kept.iterdir()}
 
     table, _ = begin(*asked).communicate(timeout=120)
 
     assert before.items() <= {file.name: file.stat().st_mtime_ns for file in kept.iterdir()}.items()
     assert table == begin(*asked, "--no-cache").communicate(timeout=120)[0]
-    assert table.startswith("lost::base  300 settings\n")
+    assert table.startswith("lost::base  300 combinations\n")

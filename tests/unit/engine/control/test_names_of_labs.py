@@ -19,9 +19,9 @@ def test_a_name_is_meant_by_itself_or_by_its_only_beginning(word: str, found: st
 @pytest.mark.parametrize(
     ("word", "told"),
     [
-        ("n", '"n" may be n1, n2: write more'),
-        ("nn1", 'there is no node "nn1"; did you mean "n1"? there are: n1, n2'),
-        ("", 'there is no node ""; there are: n1, n2'),
+        ("n", '"n" is ambiguous and matches n1, n2'),
+        ("nn1", 'unknown node "nn1"; did you mean "n1"? available names: n1, n2'),
+        ("", 'unknown node ""; available names: n1, n2'),
     ],
 )
 def test_what_is_not_clear_is_told_with_what_there_is(word: str, told: str) -> None:

@@ -58,7 +58,7 @@ def test_a_disk_that_is_full_at_the_end_is_told(
             assert str(outcome.error) == "netlink: the kernel refused it"
             continue
         assert isinstance(outcome.error, HostError)
-        assert "run.jsonl cannot be written: No space left on device; fix: make room" in str(outcome.error)
+        assert "run.jsonl cannot be written: No space left on device; fix: free" in str(outcome.error)
 
 
 @pytest.mark.lab
@@ -85,4 +85,4 @@ def test_whatever_outgrows_a_limit_is_named(tmp_path: Path) -> None:
     for size, (name, options) in zip(sizes, cases.items(), strict=True):
         done = run(size * 3 // 4 // BLOCK, *options)
         assert done.returncode == ExitCode.HOST_CANNOT, done.stdout + done.stderr
-        assert f"{name} cannot be written: File too large; fix: make room" in done.stdout
+        assert f"{name} cannot be written: File too large; fix: free" in done.stdout

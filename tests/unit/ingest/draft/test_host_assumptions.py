@@ -231,7 +231,7 @@ EDITS = [
 NO_EFFECT = {
     *((kind.__name__, "name") for kind in (Bridge, Port, RoutedInterface, Tunnel, VlanInterface)),
     ("Port", "description"),
-    ("Routed", "description"),
+    ("RoutedInterface", "description"),
     ("Bridge", "mld_version"),
 }
 """Labels, and an IPv6 setting: drafts are IPv4 networks."""

@@ -148,9 +148,9 @@ def test_nodes_and_cables_that_are_new_are_told(imported, tmp_path):
         SWITCH.replace("core", "edge").replace("description a", "description b"), encoding="utf-8"
     )
     done, _ = imported(SWITCH, str(other))
-    told = done.stdout.partition("new, and yours to write into ")[2]
+    told = done.stdout.partition("the following entries are new; add them to ")[2]
     assert "  nodes:\n    b: {on: edge, vlan: 44}" in told
     assert "  links:\n    - [core, edge]\n" in told
     assert "b: {on: edge" not in path.read_text(encoding="utf-8")
     again, _ = imported(SWITCH)
-    assert "new, and yours" not in again.stdout
+    assert "entries are new" not in again.stdout

@@ -75,7 +75,7 @@ def test_command_line_tells_the_interval_the_group_and_who_asked():
 """
     (one,) = figures(text)
     assert (one.where, one.interval_s, one.group) == ("10.0.0.2", 0.001, "239.192.1.1")
-    assert one.lasted_s == pytest.approx(10)
+    assert one.duration_s == pytest.approx(10)
 
 
 def test_ten_thousand_requests_without_a_command_line_did_not_last_three_hours():
@@ -110,7 +110,7 @@ def running(first, last, dies=None):
 def test_a_paste_may_begin_in_the_middle_of_a_run():
     (one,) = figures("\n".join(running(71, 90)))
     assert (one.sent, one.received, one.skipped, one.loss) == (20, 20, 70, 0)
-    assert one.lasted_s == 90
+    assert one.duration_s == 90
     (lost,) = figures("\n".join(running(200, 290, dies=262)))
     assert (lost.sent, lost.received, lost.last) == (91, 63, 262)
     assert diagnose(read("\n".join(running(200, 290, dies=262))).facts)[0].key == "snooping-without-querier"

@@ -271,7 +271,7 @@ def test_a_version_1_query_names_no_response_time():
 def test_its_own_frames_and_damage_are_nothing():
     bench = HostBench(version=2)
     bench.join()
-    bench.receive_parsed(Report(version=2, group=GROUP), OWN, OWN_MAC)
+    bench.hear(Report(version=2, group=GROUP), OWN, OWN_MAC)
     frame = bytearray(igmp.igmp_frame(Query(), source_mac=OTHER_MAC, source=OTHER))
     frame[-1] ^= 0xFF
     assert bench.host.receive(bytes(frame), 0.0) == []
@@ -380,11 +380,11 @@ def test_it_may_answer_too_late():
 def test_it_may_be_strict(ignored, source, frame, unseen):
     bench = HostBench(version=2, robustness=1, prefix_length=16, ignores=(ignored,))
     bench.join()
-    bench.receive_parsed(Query(), IPv4Address(source), **frame)
+    bench.hear(Query(), IPv4Address(source), **frame)
     assert (bench.wait(10) == []) is unseen
     lenient = HostBench(version=2, robustness=1, prefix_length=16)
     lenient.join()
-    lenient.receive_parsed(Query(), IPv4Address(source), **frame)
+    lenient.hear(Query(), IPv4Address(source), **frame)
     assert len(lenient.wait(10)) == 1
 
 
@@ -421,7 +421,7 @@ def test_linux_is_silenced_by_a_report_without_records_when_asked_for_the_group(
     bench.join()
     bench.wait(10)
     bench.query(version=3, group=GROUP, max_response_s=10.0)
-    bench.receive_parsed(Report(version=2, group=GROUP))
+    bench.hear(Report(version=2, group=GROUP))
     assert len(bench.wait(20)) == answers
 
 
@@ -431,7 +431,7 @@ def test_a_linux_host_of_version_1_is_silenced_by_reports_of_version_2(linux, an
     bench.join()
     bench.wait(10)
     bench.query(version=1)
-    bench.receive_parsed(Report(version=2, group=GROUP))
+    bench.hear(Report(version=2, group=GROUP))
     assert len(bench.wait(20)) == answers
 
 

@@ -37,7 +37,7 @@ class Long(HostBench):
         self.take(Dialect.IGMP.frame(message, source_mac=mac, source=source))
 
     def take(self, frame: bytes) -> None:
-        self.host.hear(Dialect.IGMP.parse(frame), self.now)
+        self.host.receive_parsed(Dialect.IGMP.parse(frame), self.now)
 
 
 class Short(Long):
@@ -50,7 +50,7 @@ class Short(Long):
     def take(self, frame: bytes) -> None:
         read = Dialect.IGMP.parse(frame)
         if self.host.receive_repeated_query(read, self.now) is None:
-            self.host.hear(read, self.now)
+            self.host.receive_parsed(read, self.now)
         else:
             self.again += 1
 

@@ -311,7 +311,7 @@ def test_damaged_igmp_is_dropped_and_counted():
     frame = bytearray(igmp.igmp_frame(membership.Query(), source_mac=HOST_MAC, source=ROUTER))
     frame[-1] ^= 1
     assert bench.switch.receive("p1", bytes(frame), 0.0) == []
-    assert bench.switch.damaged == 1 and bench.switch.router_ports() == ()
+    assert bench.switch.malformed == 1 and bench.switch.router_ports() == ()
 
 
 # Its own querier

@@ -128,7 +128,7 @@ def test_a_frame_that_fails_a_check_is_dropped_and_counted(check, wrong):
     bench = Bench(checks=(check,))
     report, query = membership.Report(version=2, group=GROUP), membership.Query()
     assert bench.hear("p1", report, **wrong) == [] and bench.hear("p4", query, ROUTER, **wrong) == []
-    assert (bench.switch.rejected, bench.switch.damaged) == (2, 0)
+    assert (bench.switch.rejected, bench.switch.malformed) == (2, 0)
     assert bench.members() == [] and bench.switch.router_ports() == ()
     bench.hear("p1", report)
     assert len(bench.members()) == 1 and bench.switch.rejected == 2
@@ -173,7 +173,7 @@ def test_a_report_above_the_limit_is_refused():
         bench.join("p1", group)
     refused = bench.join("p1", THIRD_GROUP)
     assert changes(refused) == [] and sent_to(refused) == ["p4"], "routers hear of it all the same"
-    assert bench.switch.refused == 1
+    assert bench.switch.over_limit == 1
     bench.join("p2", GROUP)
     assert len(bench.members()) == 3, "another port of a group that is known is no new group"
     bench.records("p1", RecordType.ALLOW, "10.0.0.1", group=THIRD_GROUP)
@@ -260,7 +260,7 @@ def test_records_behind_the_one_that_overflowed_are_not_read():
         record(RecordType.IS_EX, group=group).records[0] for group in (GROUP, OTHER_GROUP, THIRD_GROUP)
     )
     bench.hear("p1", membership.RecordReport(records=records))
-    assert bench.switch.refused == 1 and bench.members() == []
+    assert bench.switch.over_limit == 1 and bench.members() == []
 
 
 # PIM hellos (RFC 7761 section 4.3)
@@ -330,7 +330,7 @@ def test_a_damaged_hello_is_counted():
         source=ROUTER, destination=IPv4Address("224.0.0.13"), protocol=103, ttl=1, payload=b"\x20\0\0\0"
     )
     assert bench.switch.receive("p3", bytes(frame) + ipv4.encode(packet), 0.0) == []
-    assert bench.switch.damaged == 1 and bench.switch.router_ports() == ("p2",)
+    assert bench.switch.malformed == 1 and bench.switch.router_ports() == ("p2",)
 
 
 # Topology changes (RFC 4541 section 2.1.1 (4))

@@ -113,7 +113,7 @@ def test_a_heir_of_a_genuine_switch_is_emulated(tmp_path: Path) -> None:
         ),
         (
             LAB + "querier_defaults:\n  query_interval: {value: 0, source: config, verified: true}\n",
-            ["7:3: query interval, max response time and robustness variable must be above 0"],
+            ["7:3: the query interval, max response time and robustness variable must be greater than 0"],
         ),
     ],
 )

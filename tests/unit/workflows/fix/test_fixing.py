@@ -118,7 +118,7 @@ def test_nodes_with_the_same_firewall_get_the_same_rules_at_once(written):
     path = written(*changes)
     assert texts(found(path))[0] == "allow IGMP in the firewall of a, b and c"
     done = CliRunner().invoke(command, ["--no-lab", str(path)], standalone_mode=False)
-    assert "\na, b, c: a Linux host\n" in done.stdout
+    assert "\na, b, c: Linux host\n" in done.stdout
 
 
 def test_the_times_of_a_querier_are_taken_back_before_a_second_one_is_named(written):
@@ -164,7 +164,7 @@ def test_who_is_in_another_vlan_than_most_comes_into_theirs(written, odd, more, 
     assert texts(result) == [f"move {name} to VLAN 30"]
     assert result.fixes[0].moves[0].changes[0][1] == value
     done = CliRunner().invoke(command, ["--no-lab", str(path)], standalone_mode=False)
-    assert f"sw1:\n  the port to {name}: into VLAN 30" in done.stdout
+    assert f"sw1:\n  move the port connected to {name} into VLAN 30" in done.stdout
 
 
 def test_lacp_is_made_fast_under_a_bridge_too(written):
@@ -180,7 +180,7 @@ expect: [{deliver: totem, from: 40s, until: 100s, result: all}]"""
     path = written(*changes, ("expect: [{deliver: totem, result: all}]", silent))
     assert texts(found(path))[0] == "set lacp_rate to fast on br and its switch"
     done = CliRunner().invoke(command, ["--no-lab", str(path)], standalone_mode=False)
-    assert "\nbr: a Linux host\n" in done.stdout
+    assert "\nbr: Linux host\n" in done.stdout
 
 
 def test_a_bond_is_no_switch_that_could_forget(written):

@@ -60,7 +60,7 @@ def test_without_it_somebody_loses_and_is_told_why(folders):
     assert done.return_value is ExitCode.FAILED
     assert "  worse: node-left -> node-right, lost for " in done.stdout
     assert "querier" in done.stdout
-    assert "after a restart of any of 2 switches: the same\n" in done.stdout
+    assert "after a restart of any of 2 switches: no difference\n" in done.stdout
     assert done.stdout.endswith(
         "\nFAILED: more traffic is lost after the change: 2 pairs, such as node-left -> node-right\n"
     )
@@ -103,7 +103,7 @@ def test_a_node_whose_port_leaves_the_vlan_is_worse_off(folders):
 
 def test_a_folder_without_configurations_is_a_mistake(folders, tmp_path):
     (tmp_path / "empty").mkdir()
-    assert "has no configuration that is known" in str(run(folders[0], tmp_path / "empty").exception)
+    assert "contains no recognised configuration" in str(run(folders[0], tmp_path / "empty").exception)
 
 
 def test_a_scenario_beside_the_configurations_is_no_configuration(folders):

@@ -368,7 +368,7 @@ def test_a_flood_of_answers_makes_it_send_nothing():
     program.start(0.0, 1)
     for number in range(1000):
         kinds = {type(effect).__name__ for effect in program.receive(from_group(answer(number)), 0.1)}
-        assert kinds <= {"Say", "Answered"}
+        assert kinds <= {"OutputLine", "AnswerReceived"}
     assert program.next_deadline() == 1.0
 
 
@@ -379,6 +379,6 @@ def test_any_bytes_of_the_server_s_neither_stop_it_nor_make_it_send(rest, kept, 
     sender = Endpoint(address=SERVER, port=4321)
     datagram = IncomingDatagram(payload=answer(1)[:kept] + rest, sender=sender, by_group=by_group, hops=64)
     kinds = {type(effect).__name__ for effect in program.receive(datagram, 0.1)}
-    assert kinds <= {"Say", "Answered"}
+    assert kinds <= {"OutputLine", "AnswerReceived"}
     assert all(line.isprintable() for line in lines(program.receive(datagram, 0.2)))
     assert program.next_deadline() == 1.0
