@@ -231,10 +231,11 @@ def _switches(
         profile = own[switch.profile] if is_file(switch.profile) else load(switch.profile)
         written = layers.get(switch.name, ())
         filtering = [layer.source_filtering for layer, _ in written if layer.source_filtering is not None]
+        # VLANs that share a querier also share its link-local address.
         configured: SwitchConfiguration | None = mld_factory_defaults(
             profile,
             planned.configured[switch.name][Dialect.IGMP],
-            mac=switch.mac,
+            mac=(by_chassis[switch.chassis][0] if switch.querier_group else switch).mac,
             root=planned.tree is not None and planned.tree.starts_at(switch.name),
             source_filtering=filtering[-1] if filtering else None,
         )

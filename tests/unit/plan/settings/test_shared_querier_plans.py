@@ -32,6 +32,12 @@ def test_only_a_bridge_with_vlans_and_the_setting_shares_its_state(tmp_path):
     assert flags(plan_of(tmp_path, "vlan_snooping: off", vlan="")) == {True}
 
 
+@pytest.mark.parametrize("dialect", Dialect)
+def test_all_vlans_query_from_one_address(tmp_path, dialect):
+    plan = plan_of(tmp_path, f"{SHARED}, querier: on")
+    assert len({switch.behaviour[dialect].querier.address for switch in plan.switches}) == 1
+
+
 def test_other_steps_keep_the_state_shared(tmp_path):
     plan = plan_of(tmp_path, SHARED, "start_querier: br", "set: {switch: br, fast_leave: on}")
     assert {config.vlan_snooping for action in plan.actions for config in action.behaviour.values()} == {
