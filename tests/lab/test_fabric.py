@@ -552,11 +552,11 @@ assert not has_capabilities()
     after = f"sys.path.insert(0, {str(Path(__file__).parent)!r})\n"
     after += """
 import os
-from read_back import EVERY_SOURCE, ReadablePlane
+from read_back import ANY_SOURCE, ReadablePlane
 plane = ReadablePlane(fabric.switch_fd("sw1"))
 plane.install()
-plane.apply({(IPv4Address("239.1.1.1"), "p1"): EVERY_SOURCE})
-assert plane.members() == {(IPv4Address("239.1.1.1"), "p1"): EVERY_SOURCE}
+plane.apply({(IPv4Address("239.1.1.1"), "p1"): ANY_SOURCE})
+assert plane.members() == {(IPv4Address("239.1.1.1"), "p1"): ANY_SOURCE}
 assert all(state.passes for state in fabric.port_states("sw1").values())
 assert os.getuid() == 0 and open("/proc/self/uid_map").read().split() == ["0", "65534", "1"]
 """

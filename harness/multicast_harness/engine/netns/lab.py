@@ -21,6 +21,7 @@ from multicast_harness.engine.common.priority import raised_priority
 from multicast_harness.engine.common.timeline import Timeline
 from multicast_harness.engine.netns.links.veth_wiring import VethWiring
 from multicast_harness.engine.netns.links.wiring import MakeWiring
+from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.persistent.live_traffic import Deliveries
 from multicast_harness.engine.netns.recording.clock import Clock, to_microseconds
@@ -104,8 +105,9 @@ class Lab:
         self._tools.open()
         for switch, port in self._options.captures:
             path = self._options.folder / f"{switch}-{port}.pcap"
-            with self._devices.enter_switch(switch):
-                capture = Capture(port, path, self._loop)
+            namespace, interface = self._devices.link_interface(switch, port)
+            with inside(namespace):
+                capture = Capture(interface, path, self._loop)
             self._stack.callback(capture.close)
 
     def settle(self) -> None:

@@ -22,6 +22,9 @@ ANCILLARY_BYTES = 64
 """The ancillary buffer size needed for a frame's timestamp."""
 
 _PACKET_STATISTICS = 6
+_PACKET_AUXDATA = 8
+_AUXDATA_TAG = struct.Struct("=16xH")
+"""tp_vlan_tci in struct tpacket_auxdata."""
 _SO_TIMESTAMPNS = 35
 _TIMESPEC = struct.Struct("qq")
 _BUFFER_BYTES = 4 << 20
@@ -67,6 +70,15 @@ class Frame:
     port: str
     at_s: float
     data: bytes
+    vlan: int = 0
+    """The VLAN in the tag that the kernel has removed from ``data``, if the tap reports tags."""
+
+
+def _vlan(ancillary: Iterable[tuple[int, int, bytes]]) -> int:
+    for level, kind, value in ancillary:
+        if (level, kind) == (SOL_PACKET, _PACKET_AUXDATA):
+            return int(_AUXDATA_TAG.unpack_from(value)[0]) & 0xFFF
+    return 0
 
 
 class Tap:
@@ -90,6 +102,10 @@ class Tap:
             self.socket.bind((port, ETH_P_ALL))
         self._stamps = ReceiveTimestamps()
 
+    def report_tags(self) -> None:
+        """Set ``Frame.vlan`` in the frames that are read from now on."""
+        self.socket.setsockopt(SOL_PACKET, _PACKET_AUXDATA, 1)
+
     def fileno(self) -> int:
         """Return the descriptor to watch."""
         return self.socket.fileno()
@@ -98,12 +114,12 @@ class Tap:
         """Yield all queued frames."""
         while True:
             try:
-                data, ancillary, _, address = self.socket.recvmsg(MAX_FRAME, ANCILLARY_BYTES)
+                data, ancillary, _, address = self.socket.recvmsg(MAX_FRAME, 2 * ANCILLARY_BYTES)
             except BlockingIOError:
                 return
             except OSError:  # ENETDOWN is raised once when a port goes down; the tap remains usable
                 continue
-            yield Frame(port=address[0], at_s=self._stamps.at_s(ancillary), data=data)
+            yield Frame(port=address[0], at_s=self._stamps.at_s(ancillary), data=data, vlan=_vlan(ancillary))
 
     def send(self, port: str, frame: bytes) -> bool:
         """Send a frame on a port. Return False if that fails, for example because the port is down."""

@@ -62,7 +62,8 @@ def install_filters(plan: Plan, fabric: Fabric) -> None:
             owner, namespace = host.node or host.name, fabric.host_fd(host.name)
             device = HOST_BRIDGE_PORT[0] if host.name in on_port else host.interface
         else:
-            owner, namespace, device = switch.name, fabric.switch_fd(switch.name), end.port
+            namespace, device = fabric.link_interface(switch.name, end.port)
+            owner = f"namespace {namespace}"  # the VLANs of a real bridge share one
         if owner not in tables:
             unnoticed = switch is not None and switch.data_plane is DataPlane.OPENVSWITCH
             tables[owner] = _Table(namespace, nft.NFPROTO_NETDEV, *drop_action(unnoticed=unnoticed))

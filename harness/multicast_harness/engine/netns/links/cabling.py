@@ -48,6 +48,8 @@ class Cable:
 
     near: LinkEndpoint
     far: LinkEndpoint
+    members: int = 0
+    """The number of member links of an LACP bundle, or 0 for a single link."""
 
     def __str__(self) -> str:
         near, far = self.near, self.far
@@ -75,9 +77,10 @@ class Cabling:
         """The interface index of every switch port."""
         self.inner: dict[End, InnerEnd] = {}
         """Keyed by the outer end that each one faces: (switch, port) or (host, "eth0")."""
-        pairs = [(self._port_of(host), _interface(host), host.cut) for host in hosts]
-        pairs += [(*self._ends(link), link.cut) for link in links]
-        self.cables = tuple(cable for a, b, cut in pairs for cable in self._make_links(a, b, cut=cut))
+        pairs: list[tuple[LinkEndpoint, LinkEndpoint, HostSpec | LinkSpec]]
+        pairs = [(self._port_of(host), _interface(host), host) for host in hosts]
+        pairs += [(*self._ends(link), link) for link in links]
+        self.cables = tuple(cable for a, b, spec in pairs for cable in self._make_links(a, b, spec))
 
     def _port_of(self, host: HostSpec) -> LinkEndpoint:
         mtu = host.mtu if host.port_mtu is None else host.port_mtu
@@ -93,9 +96,9 @@ class Cabling:
             device=link.b[0], veth=b, up=True
         )
 
-    def _make_links(self, a: LinkEndpoint, b: LinkEndpoint, *, cut: bool) -> Iterator[Cable]:
-        if not cut:
-            yield Cable(near=a, far=b)
+    def _make_links(self, a: LinkEndpoint, b: LinkEndpoint, spec: HostSpec | LinkSpec) -> Iterator[Cable]:
+        if not spec.cut:
+            yield Cable(near=a, far=b, members=spec.members)
             return
         # An inner end is up while the far end of the whole link is up, which propagates the carrier state.
         number, first = len(self.inner) // 2, _FIRST_PORT_INDEX + len(self.ports) + len(self.inner)

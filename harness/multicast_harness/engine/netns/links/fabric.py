@@ -19,7 +19,7 @@ from typing import Self
 
 from multicast_harness.engine.netns.links.veth_wiring import VethWiring
 from multicast_harness.engine.netns.links.wiring import BRIDGE, HostSpec, LinkSpec, MakeWiring, SwitchSpec
-from multicast_harness.engine.netns.linux import host_ipv6, link_states, messages
+from multicast_harness.engine.netns.linux import _layers, host_ipv6, link_states, messages
 from multicast_harness.engine.netns.linux.link_states import LinkState, OperState
 from multicast_harness.engine.netns.linux.messages import HostSettings
 from multicast_harness.engine.netns.linux.namespaces import inside, raise_fd_limit, switching_namespaces
@@ -31,6 +31,7 @@ from multicast_harness.net.wire.membership import Address
 
 READY_LIMIT_S = 10.0
 _POLL_S = 0.002
+_LACP_TICK_S = 0.1
 _SPARE_FDS = 64
 _NET_SETTINGS = Path("/proc/sys/net")
 _IPV4_SETTINGS = _NET_SETTINGS / "ipv4/conf"
@@ -60,6 +61,9 @@ class Fabric:
         """Whether each port is administratively up."""
         self._peers = {end: peer for link in links for end, peer in ((link.a, link.b), (link.b, link.a))}
         self._plugged = {(host.switch, host.port): host.name for host in hosts}
+        self._bundled = [host.switch for host in hosts if host.members]
+        self._bundled += [link.a[0] for link in links if link.members]
+        """The switches that have one end of an LACP bundle."""
         self._queue_lengths = count(_QUEUE_LENGTH + 1)
         self._sockets: dict[str, NetlinkSocket] = {}
         """A netlink socket in each switch's namespace."""
@@ -90,6 +94,7 @@ class Fabric:
             for name in self._switches:
                 with inside(self._wiring.switch_fd(name)):
                     self._sockets[name] = NetlinkSocket()
+            self._configure_ports()
             with switching_namespaces() as enter:
                 for host in self._hosts.values():
                     enter(self._wiring.host_fd(host.name))
@@ -99,11 +104,24 @@ class Fabric:
                     self.bridge_options(switch.name, switch.options)
                 if switch.link_local is not None:
                     self.set_switch_link_local(switch.name, switch.link_local)
+            self._wait_for_lacp(limit_s)
             self.wait_ready(limit_s)
         except BaseException:
             with suppress(LabError):
                 self.close()
             raise
+
+    def _configure_ports(self) -> None:
+        """Configure the switch ports before the hosts come up. Only subclasses need this step."""
+
+    def _wait_for_lacp(self, limit_s: float) -> None:
+        """Wait until both ends use every member link. A bond reports a carrier before then."""
+        deadline_s = time.monotonic() + limit_s
+        for switch in dict.fromkeys(self._bundled):
+            while any(map(_layers.is_negotiating, self._sockets[switch].dump(link_states.get_links()))):
+                if time.monotonic() > deadline_s:
+                    raise LabError(f"timed out after {limit_s:g} s while LACP was negotiating on {switch}")
+                time.sleep(_LACP_TICK_S)
 
     def close(self) -> None:
         """Release all resources in reverse order. Safe to call more than once.
@@ -144,6 +162,10 @@ class Fabric:
     def port_index(self, switch: str, port: str) -> int:
         """Return the interface index of a port in its switch's namespace. Raises KeyError if unknown."""
         return self._wiring.port_index(switch, port)
+
+    def link_interface(self, switch: str, port: str) -> tuple[int, str]:
+        """Return the namespace and name of the interface at which a switch port's link ends."""
+        return self._wiring.switch_fd(switch), port
 
     def inner_end(self, device: str, port: str) -> tuple[int, str]:
         """Return the namespace and name of the relay interface that faces this end of a cut link."""

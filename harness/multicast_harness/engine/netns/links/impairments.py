@@ -33,9 +33,11 @@ class ImpairedLinks:
 
     def _losses_of(self, end: End) -> Losses:
         if end not in self._losses:
-            on_switch = end.device in self._switches
-            fd = self._fabric.switch_fd(end.device) if on_switch else self._fabric.host_fd(end.device)
-            self._losses[end] = Losses(fd, end.port, unnoticed=self._is_unnoticed(end))
+            if end.device in self._switches:
+                fd, interface = self._fabric.link_interface(end.device, end.port)
+            else:
+                fd, interface = self._fabric.host_fd(end.device), end.port
+            self._losses[end] = Losses(fd, interface, unnoticed=self._is_unnoticed(end))
         return self._losses[end]
 
     def _is_unnoticed(self, end: End) -> bool:

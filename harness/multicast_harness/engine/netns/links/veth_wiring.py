@@ -10,7 +10,9 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping
 from contextlib import ExitStack
+from functools import cached_property
 
+from multicast_harness.engine.netns.links._bonds import Bonds
 from multicast_harness.engine.netns.links.cabling import RELAY, Cable
 from multicast_harness.engine.netns.links.descriptor_fabric import DescriptorFabric
 from multicast_harness.engine.netns.links.relayed_links import RelayedLinks
@@ -43,6 +45,15 @@ class VethWiring(DescriptorFabric):
             self._create_links(sockets)
             self._bridge_over_cables()
 
+    def carrier_follows(self, device: str, port: str, *, up: bool) -> None:
+        """Set the carrier at the far end of a cut link or a bundle."""
+        super().carrier_follows(device, port, up=up)
+        self._bonds.follow((device, port), up=up)
+
+    @cached_property
+    def _bonds(self) -> Bonds:
+        return Bonds(self._cabling.cables, lambda device: (self._host_fds | self._switch_fds)[device])
+
     def _make_switch(self, switch: SwitchSpec, stack: ExitStack) -> NetlinkSocket:
         self._switch_fds[switch.name] = create_namespace()
         socket = self._prepare_namespace(self._switch_fds[switch.name], stack)
@@ -63,7 +74,8 @@ class VethWiring(DescriptorFabric):
         masters = {switch.name: INTERFACE_INDEX if switch.bridged else 0 for switch in self._switches}
         fds = self._host_fds | self._switch_fds
         made: dict[str, list[Cable]] = {device: [] for device in sockets}
-        for cable in self._cabling.cables:
+        single = [cable for cable in self._cabling.cables if not cable.members]
+        for cable in single:
             made[cable.near.device].append(cable)
         for device, cables in made.items():
             master = masters.get(device, 0)
@@ -76,7 +88,8 @@ class VethWiring(DescriptorFabric):
                 ],
                 [str(cable) for cable in cables],
             )
-        for cable in self._cabling.cables:
+        self._bonds.build(masters)
+        for cable in single:
             far = cable.far
             if far.up is not None:
                 join = messages.set_link(far.veth.index, up=far.up, master=masters[far.device])

@@ -79,6 +79,8 @@ class HostSpec:
     """Whether its interface is a bridge with the link end as the only port (``HOST_BRIDGE_PORT``)."""
     forwards: bool = False
     """Whether its node is a router, whose kernel forwards unicast between its interfaces."""
+    members: int = 0
+    """The number of member links if the link is an LACP bundle (see ``LinkSpec``)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -93,6 +95,11 @@ class LinkSpec:
     b_mtu: int | None = None
     up: bool = True
     cut: bool = False
+    members: int = 0
+    """The number of member links if the link is an LACP bundle, which only ``VethWiring`` can build.
+
+    A bundle must be up and cannot be cut.
+    """
 
 
 class Wiring(Protocol):

@@ -80,6 +80,8 @@ class Member:
     source: Address | None
     include: bool = False
     blocked: bool = False
+    vlan: int = 0
+    """The entry's VLAN, or 0 if the bridge does not filter VLANs."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -131,13 +133,13 @@ def read_mdb(socket: NetlinkSocket) -> Mdb:
     )
 
 
-def permanent_member(port: int, group: Address, *, present: bool) -> bytes:
+def permanent_member(port: int, group: Address, *, present: bool, vlan: int = 0) -> bytes:
     """Return the message that adds or removes a permanent group entry on a port (``bridge mdb add``).
 
     ``port`` is an ifindex.
     """
     protocol = _ETH_P_IP if group.version == 4 else _ETH_P_IPV6
-    entry = _ENTRY.pack(port, _MDB_PERMANENT, 0, 0, group.packed) + protocol + bytes(2)
+    entry = _ENTRY.pack(port, _MDB_PERMANENT, 0, vlan, group.packed) + protocol + bytes(2)
     attribute = struct.pack("=HH", 4 + len(entry), _MDBA_SET_ENTRY) + entry
     kind, flags = (RTM_NEWMDB, NLM_F_CREATE | NLM_F_EXCL) if present else (RTM_DELMDB, 0)
     size = HEADER.size + _BODY.size + len(attribute)
@@ -196,8 +198,15 @@ def parse(message: bytes) -> Iterator[Member | RouterPort]:
                 yield _router_port(message, first, last, bridge=bridge, present=present)
 
 
+def _parse_router_ports(data: bytes) -> Iterator[RouterPort]:
+    """Yield the ports in a sequence of MDBA_ROUTER attributes, as found in the options of a VLAN."""
+    for _, start, end in attributes(data, 0, len(data)):
+        for _, first, last in attributes(data, start, end):
+            yield _router_port(data, first, last, bridge=INTERFACE_INDEX, present=True)
+
+
 def _member(message: bytes, start: int, end: int, *, bridge: int, present: bool) -> Iterator[Member]:
-    port, _, flags, _, group = _ENTRY.unpack_from(message, start)
+    port, _, flags, vlan, group = _ENTRY.unpack_from(message, start)
     protocol_at = start + _ENTRY.size
     protocol = message[protocol_at : protocol_at + 2]
     if protocol not in {_ETH_P_IP, _ETH_P_IPV6}:
@@ -217,6 +226,7 @@ def _member(message: bytes, start: int, end: int, *, bridge: int, present: bool)
         source=source,
         include=include,
         blocked=bool(flags & _MDB_FLAGS_BLOCKED),
+        vlan=vlan,
     )
 
 

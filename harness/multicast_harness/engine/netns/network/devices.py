@@ -14,7 +14,7 @@ from ipaddress import IPv6Address
 from pathlib import Path
 from typing import Protocol, assert_never
 
-from multicast_harness.analysis.observations.model import HostDisturbance
+from multicast_harness.analysis.observations.model import HostDisturbance, Remark
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.host_programs import address_of
 from multicast_harness.engine.netns.hosts import firewall
@@ -29,8 +29,10 @@ from multicast_harness.engine.netns.links.wiring import HOST_BRIDGE_PORT, MakeWi
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.offload import compute_checksums
 from multicast_harness.engine.netns.linux.sockets import announce
+from multicast_harness.engine.netns.network._real_devices import RealDevices
 from multicast_harness.engine.netns.network.planned_fabric import fabric_of
 from multicast_harness.engine.netns.recording.clock import Clock
+from multicast_harness.engine.netns.switches._bridge_vlan import KernelBridgeVlan
 from multicast_harness.engine.netns.switches._emulated_bridge import EmulatedBridgeVlan
 from multicast_harness.engine.netns.switches.bond import BondDriver
 from multicast_harness.engine.netns.switches.emulated import EmulatedSwitch
@@ -44,7 +46,6 @@ from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, Sour
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.wire.membership import Address
-from multicast_harness.plan.resolve.device_names import owner_of
 from multicast_harness.plan.settings.hosts import igmp_querier, mld_version, sort_by_querier_address
 from multicast_harness.plan.topology.next_hops import NextHops, Routes
 from multicast_harness.plan.types.model import (
@@ -119,7 +120,8 @@ class Devices:
         self._loop = loop
         self._clock = clock
         self._emit = emit
-        self._fabric = fabric_of(plan, wiring)
+        self._real = RealDevices(plan, possible=wiring is VethWiring)
+        self._fabric = fabric_of(plan, wiring, self._real)
         self._routes = Routes(plan.hosts, plan.switches, plan.links)
         self._switches: dict[str, SwitchDriver] = {}
         self._cables: ImpairedLinks | None = None
@@ -144,6 +146,8 @@ class Devices:
         Host firewalls are then set up with the real firewall tools. They add no rules to switches.
         """
         self._fabric.build()
+        for text in self._real.remarks():
+            self._emit(Remark(at_s=0.0, text=text))
         self._cables = ImpairedLinks(self._plan, self._fabric, self._loop)
         self._set_neighbours(tuple(host.name for host in self._plan.hosts))
         for switch in self._plan.switches:
@@ -215,7 +219,7 @@ class Devices:
         if (vxlan := self._vxlans.get(switch.name)) is not None:
             return VxlanSwitch(switch, vxlan, namespace, self._interface_of, self._fabric.port_index)
         if switch.querier_group:
-            return EmulatedBridgeVlan(switch, namespace, self._loop, self._clock, self._emit)
+            return self._bridge_vlan_driver(switch, namespace)
         match switch.data_plane:
             case DataPlane.LINUX_BRIDGE:
                 return KernelBridge(switch, self._fabric, self._loop, self._clock, self._emit)
@@ -225,6 +229,11 @@ class Devices:
                 return EmulatedSwitch(switch, namespace, self._loop, self._clock, self._emit)
             case _:
                 assert_never(switch.data_plane)
+
+    def _bridge_vlan_driver(self, switch: PlanSwitch, namespace: int) -> SwitchDriver:
+        if vlans := self._real.vlans.get(switch.querier_group):
+            return KernelBridgeVlan(switch, vlans, self._fabric, self._loop, self._clock, self._emit)
+        return EmulatedBridgeVlan(switch, namespace, self._loop, self._clock, self._emit)
 
     def _bring_up_open_vswitches(self) -> None:
         """Start all Open vSwitch daemons together, and disable checksum offload on hosts as they require."""
@@ -295,6 +304,10 @@ class Devices:
     def enter_switch(self, name: str) -> AbstractContextManager[None]:
         """Return a context manager that enters a switch's network namespace."""
         return inside(self._fabric.switch_fd(name))
+
+    def link_interface(self, switch: str, port: str) -> tuple[int, str]:
+        """Return the namespace and name of the interface that has a port's frames in one VLAN."""
+        return self._fabric.link_interface(switch, port)
 
     def switch(self, name: str) -> SwitchDriver:
         """Return the driver of a switch. Raises KeyError for an unknown switch."""
@@ -524,8 +537,8 @@ class Devices:
                 self._bonded[node].announce()
 
     def _behind(self, bond: str) -> tuple[str, ...]:
-        """Return the node that owns a bond, or the nodes attached to the bond's bridge."""
-        owner = owner_of(bond)
+        """Return the node that owns a bond, or the nodes attached to its bridge in the bond's VLAN."""
+        owner = self._plan.switch(bond).ports[0].peer
         return tuple(host.name for host in self._plan.hosts if owner in {host.name, host.switch})
 
     def report_again(self, host: str) -> None:

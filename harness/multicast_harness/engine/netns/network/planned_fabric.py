@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from ipaddress import IPv6Address
 
+from multicast_harness.engine.netns.links._vlan_fabric import VlanFabric
 from multicast_harness.engine.netns.links.fabric import Fabric
 from multicast_harness.engine.netns.links.wiring import HostSpec, LinkSpec, MakeWiring, SwitchSpec
 from multicast_harness.engine.netns.linux.host_ipv6 import HostIPv6
 from multicast_harness.engine.netns.linux.sockets import INTERFACE_INDEX
+from multicast_harness.engine.netns.network._real_devices import RealDevices
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.settings.hosts import UNSOLICITED_V2_S, UNSOLICITED_V3_S
 from multicast_harness.plan.topology.next_hops import Routes
@@ -15,15 +17,19 @@ from multicast_harness.plan.types.model import Plan, PlanHost, PlanLink, PlanSwi
 from multicast_harness.scenario.profiles import DataPlane
 
 
-def fabric_of(plan: Plan, wiring: MakeWiring) -> Fabric:
-    """Return the fabric for a plan without building it. Raises LabError for an impossible network."""
+def fabric_of(plan: Plan, wiring: MakeWiring, real: RealDevices | None = None) -> Fabric:
+    """Return the fabric for a plan without building it. Raises LabError for an impossible network.
+
+    ``real`` selects the VLAN bridges and LACP bundles that are kernel devices. By default, there are none.
+    """
+    real = real or RealDevices(plan, possible=False)
     routes = Routes(plan.hosts, plan.switches, plan.links)
-    return Fabric(
-        switches=tuple(_switch_spec(switch, plan) for switch in plan.switches),
-        hosts=tuple(_host_spec(host, plan, routes) for host in plan.hosts),
-        links=tuple(_link_spec(link, plan) for link in plan.links),
-        wiring=wiring,
-    )
+    switches = tuple(_switch_spec(switch, plan) for switch in plan.switches)
+    hosts = tuple(_host_spec(host, plan, routes, real.members(host.switch, host.port)) for host in plan.hosts)
+    links = tuple(_link_spec(link, plan, real.members(*link.a)) for link in plan.links)
+    if bridges := tuple(real.bridges()):
+        return VlanFabric(switches=switches, hosts=hosts, links=links, wiring=wiring, bridges=bridges)
+    return Fabric(switches=switches, hosts=hosts, links=links, wiring=wiring)
 
 
 def _switch_spec(switch: PlanSwitch, plan: Plan) -> SwitchSpec:
@@ -36,7 +42,7 @@ def _switch_spec(switch: PlanSwitch, plan: Plan) -> SwitchSpec:
     return SwitchSpec(name=switch.name, mac=switch.mac, mtu=switch.mtu, bridged=bridged)
 
 
-def _host_spec(host: PlanHost, plan: Plan, routes: Routes) -> HostSpec:
+def _host_spec(host: PlanHost, plan: Plan, routes: Routes, members: int) -> HostSpec:
     others = [other.name for other in plan.hosts if host.node and other.node == host.node]
     port = next(port for port in plan.switch(host.switch).ports if port.name == host.port)
     return HostSpec(
@@ -63,6 +69,7 @@ def _host_spec(host: PlanHost, plan: Plan, routes: Routes) -> HostSpec:
         strict_reverse_path=host.strict_reverse_path,
         forwards=host.forwards,
         bridged=any(host.name in vxlan.on_port for vxlan in plan.vxlans),
+        members=members,
     )
 
 
@@ -80,7 +87,7 @@ def _inet6(host: PlanHost, plan: Plan) -> HostIPv6 | None:
     )
 
 
-def _link_spec(link: PlanLink, plan: Plan) -> LinkSpec:
+def _link_spec(link: PlanLink, plan: Plan, members: int) -> LinkSpec:
     macs = [
         next(port.mac for port in plan.switch(switch).ports if port.name == name)
         for switch, name in (link.a, link.b)
@@ -94,4 +101,5 @@ def _link_spec(link: PlanLink, plan: Plan) -> LinkSpec:
         b_mtu=link.b_mtu,
         up=link.carries,
         cut=any((end.device, end.port) == link.a for cable in plan.relayed for end in cable),
+        members=members,
     )

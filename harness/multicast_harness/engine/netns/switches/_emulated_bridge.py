@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from multicast_harness.analysis.observations.model import Remark
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.netns.recording.clock import Clock
 from multicast_harness.engine.netns.switches.emulated import EmulatedSwitch
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types.model import PlanSwitch
-from multicast_harness.scenario.profiles import DataPlane
 
 _MAX_POLLS = 64
 """Limits the rounds in which pending frames are served. A query crosses at least one switch per round."""
@@ -19,8 +17,6 @@ class EmulatedBridgeVlan(EmulatedSwitch):
 
     def __init__(self, switch: PlanSwitch, namespace: int, loop: Loop, clock: Clock, emit: Emit) -> None:
         super().__init__(switch, namespace, loop, clock, emit)
-        self._switch = switch
-        self._emit = emit
         self._is_started = False
 
     def start(self) -> None:
@@ -30,12 +26,6 @@ class EmulatedBridgeVlan(EmulatedSwitch):
         """
         if self._is_started:
             return
-        if self._switch.data_plane is DataPlane.LINUX_BRIDGE:
-            text = (
-                f"the bridge {self._switch.chassis} was emulated, because this lab cannot build a Linux "
-                "bridge whose VLANs share one querier state"
-            )
-            self._emit(Remark(at_s=0.0, text=text))
         for _ in range(_MAX_POLLS):
             if not self._loop.poll():
                 break

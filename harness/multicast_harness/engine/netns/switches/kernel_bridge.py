@@ -7,7 +7,7 @@ share all settings except the version.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import partial
 from ipaddress import IPv4Address, ip_address
@@ -19,6 +19,7 @@ from multicast_harness.engine.netns.linux.mdb import (
     RTNLGRP_MDB,
     Member,
     MemberTable,
+    RouterPort,
     parse,
     permanent_member,
     read_lines,
@@ -47,7 +48,7 @@ from multicast_harness.net.protocols.port_groups import StaticGroup
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.net.sockets.bpf import CONTROL_FRAMES
 from multicast_harness.net.sockets.loop import Loop
-from multicast_harness.net.sockets.packet import Tap
+from multicast_harness.net.sockets.packet import Frame, Tap
 from multicast_harness.net.wire import membership
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import PeerKind, PlanSwitch
@@ -113,6 +114,9 @@ def bridge_options(
 class KernelBridge:
     """Configures and monitors one kernel bridge from its creation until ``close``."""
 
+    _vlan = 0
+    """The VLAN of this switch's entries in the kernel's table."""
+
     def __init__(self, switch: PlanSwitch, fabric: Fabric, loop: Loop, clock: Clock, emit: Emit) -> None:
         self.name = switch.name
         self._switch = switch
@@ -130,6 +134,7 @@ class KernelBridge:
         self._queriers: dict[Dialect, Address] = {}
         self._queried_s = 0.0
         self._ports = {fabric.port_index(switch.name, port.name): port.name for port in switch.ports}
+        self._interfaces = {BRIDGE, *self._ports.values()}
         with inside(fabric.switch_fd(switch.name)):
             self._tap = Tap(program=CONTROL_FRAMES)
             self._notifications = NetlinkSocket()
@@ -144,7 +149,7 @@ class KernelBridge:
     def listen(self) -> None:
         """Enable snooping with the querier off, because other switches may query before this one starts."""
         options = bridge_options(self._behaviour, self._clock.speed, self._mld)
-        self._fabric.bridge_options(self.name, {**options, "mcast_querier": 0})
+        self._set_options({**options, "mcast_querier": 0})
 
     def start(self) -> None:
         """Apply the bridge's settings and start monitoring its tables."""
@@ -186,8 +191,8 @@ class KernelBridge:
                 else _ROUTER_PORT_LEARNED,
                 "mcast_flood": int(port.name not in behaviour.no_unregistered_ports),
             }
-            self._fabric.port_options(self.name, port.name, options)
-        self._fabric.bridge_options(self.name, bridge_options(behaviour, self._clock.speed, self._mld))
+            self._set_port_options(port.name, options)
+        self._set_options(bridge_options(behaviour, self._clock.speed, self._mld))
         if behaviour.snooping:  # the kernel rejects entries while snooping is off
             self._enter_static_groups()
         mode = ForwardingMode(
@@ -198,6 +203,12 @@ class KernelBridge:
         for dialect in self._dialects:
             self._journal.forwards(dialect, mode, self._loop.now())
         self._read_querier(Cause(kind=CauseKind.CONFIGURED))
+
+    def _set_options(self, options: Mapping[str, int]) -> None:
+        self._fabric.bridge_options(self.name, options)
+
+    def _set_port_options(self, port: str, options: Mapping[str, int]) -> None:
+        self._fabric.port_options(self.name, port, options)
 
     def _enter_static_groups(self) -> None:
         """Add the configured static groups as permanent entries, and remove those no longer configured.
@@ -218,7 +229,7 @@ class KernelBridge:
 
     def _change_permanent(self, static: StaticGroup, *, present: bool) -> None:
         port = self._fabric.port_index(self.name, static.port)
-        message = permanent_member(port, static.group, present=present)
+        message = permanent_member(port, static.group, present=present, vlan=self._vlan)
         self._asking.request(
             (message,), f"update the static entry for {static.group} on {static.port} of {self.name}"
         )
@@ -242,7 +253,7 @@ class KernelBridge:
 
     def restart(self) -> None:
         """Clear all learned state. The bridge must be set down for the kernel to forget the querier."""
-        self._fabric.bridge_options(self.name, {"mcast_snooping": 0, "mcast_querier": 0})
+        self._set_options({"mcast_snooping": 0, "mcast_querier": 0})
         self._fabric.restart_bridge(self.name)
         self.configure(self._behaviour)
 
@@ -258,17 +269,17 @@ class KernelBridge:
             port = self._ports.get(line.port)
             if port is None:
                 continue
-            if isinstance(line, Member):
-                self._note_member((line.group, port), self._table.take(line))
-            else:
+            if not isinstance(line, Member):
                 self._note_routers()
+            elif line.vlan == self._vlan:
+                self._note_member((line.group, port), self._table.take(line))
 
     def _read_everything(self) -> None:
         """Read the whole table from the kernel after notifications were lost."""
         self._table = MemberTable()
         found: dict[tuple[Address, str], SourceFilter | None] = dict.fromkeys(self._members)
         for line in read_lines(self._asking):
-            if isinstance(line, Member) and (port := self._ports.get(line.port)) is not None:
+            if isinstance(line, Member) and line.vlan == self._vlan and (port := self._ports.get(line.port)):
                 found[line.group, port] = self._table.take(line)
         for entry, known in found.items():
             self._note_member(entry, known)
@@ -299,7 +310,7 @@ class KernelBridge:
     def _note_routers(self) -> None:
         """Read the router ports. The kernel sends no notification when a port gains a second protocol."""
         found: dict[tuple[Dialect, str], None] = {}
-        for line in read_mdb(self._asking).routers:
+        for line in self._router_ports():
             if (port := self._ports.get(line.port)) is not None:
                 found |= dict.fromkeys((dialect, port) for dialect in line.dialects or (Dialect.IGMP,))
         changes = [(line, False) for line in self._routers if line not in found]
@@ -310,8 +321,15 @@ class KernelBridge:
                 change = TableChange(table=Table.ROUTER_PORT, present=present, port=port, cause=_READ)
                 self._journal.changed(dialect, change, self._loop.now())
 
+    def _router_ports(self) -> Iterable[RouterPort]:
+        return read_mdb(self._asking).routers
+
+    def _control_frames(self) -> Iterable[Frame]:
+        """Return the captured frames. A frame on a member link is captured again on its bond."""
+        return (frame for frame in self._tap.frames() if frame.port in self._interfaces)
+
     def _read_frames(self) -> None:
-        for frame in self._tap.frames():
+        for frame in self._control_frames():
             if (found := read(frame.data)) is None:
                 continue
             dialect, control = found
@@ -322,11 +340,15 @@ class KernelBridge:
                 if intent is Intent.JOIN:
                     self._reports[group, frame.port] = self._reports.get((group, frame.port), 0) + 1
             if isinstance(control.message, membership.Query):
-                look = partial(self._poll_state, Cause(kind=CauseKind.QUERY, address=str(seen.source)))
-                look()
-                # The tap may have been read before the bridge processed the frame.
-                self._loop.call_at(self._loop.now() + _RECHECK_DELAY_S, look)
-                self._poll_for_querier_expiry(frame.at_s)
+                self._follow_query(Cause(kind=CauseKind.QUERY, address=str(seen.source)), frame.at_s)
+
+    def _follow_query(self, cause: Cause, at_s: float) -> None:
+        """Read the state that a query may have changed, now and when the querier times out."""
+        look = partial(self._poll_state, cause)
+        look()
+        # The tap may have been read before the bridge processed the frame.
+        self._loop.call_at(self._loop.now() + _RECHECK_DELAY_S, look)
+        self._poll_for_querier_expiry(at_s)
 
     def _poll_for_querier_expiry(self, queried_s: float) -> None:
         """Poll for the expiry of the querier, which the kernel does not announce and may process late."""
@@ -350,7 +372,7 @@ class KernelBridge:
     def _read_querier(self, cause: Cause) -> None:
         queriers: dict[Dialect, Address] = {}
         if self._behaviour.snooping:
-            queriers = queriers_in(self._fabric.bridge_link(self.name), self._own_addresses())
+            queriers = self._elected_queriers()
         for dialect in self._dialects:
             before, now = self._queriers.get(dialect), queriers.get(dialect)
             for address, present in ((before, False), (now, True)):
@@ -358,6 +380,9 @@ class KernelBridge:
                     change = TableChange(table=Table.QUERIER, present=present, address=address, cause=cause)
                     self._journal.changed(dialect, change, self._loop.now())
         self._queriers = queriers
+
+    def _elected_queriers(self) -> dict[Dialect, Address]:
+        return queriers_in(self._fabric.bridge_link(self.name), self._own_addresses())
 
     def _own_addresses(self) -> dict[Dialect, Address]:
         """Return the bridge's own querier addresses. MLD queries require a link-local address."""
@@ -390,7 +415,11 @@ def queriers_in(message: bytes, own: Mapping[Dialect, Address] | None = None) ->
         if not found:
             return {}
         start, end = found[0]
-    named = {kind: message[first:last] for kind, first, last in attributes(message, start, end)}
+    return _parse_querier_state(message[start:end], own)
+
+
+def _parse_querier_state(state: bytes, own: Mapping[Dialect, Address] | None) -> dict[Dialect, Address]:
+    named = {kind: state[first:last] for kind, first, last in attributes(state, 0, len(state))}
     queriers = {
         dialect: ip_address(named[kind]) for dialect, kind in _QUERIER_ADDRESSES.items() if kind in named
     }

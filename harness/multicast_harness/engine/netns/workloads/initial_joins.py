@@ -127,6 +127,8 @@ class InitialJoins:
             why = (
                 "the node's firewall may be blocking its outgoing reports"
                 if host.firewall
+                else "a port filter may be dropping the node's reports"
+                if any(other.filters for other in self._plan.switches)
                 else "the switch does not support the IGMP or MLD version of the node's reports"
                 if may_use_unsupported_version(self._plan.switch(switch), host, stream.group)
                 else "the switch's group table may be full, or the node's reports may lack the required "
