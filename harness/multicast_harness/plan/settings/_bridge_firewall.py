@@ -7,10 +7,12 @@ The kernel passes a bridged frame to the IP firewall only if it is untagged at b
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from ipaddress import IPv4Network
 from itertools import product
 
 from multicast_harness._secrets import redact
 from multicast_harness.assumptions import AssumptionKind
+from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.firewall._bridged import (
     BRIDGED_HOOKS,
     BridgePath,
@@ -104,10 +106,16 @@ class _Firewall:
             if not self._is_host(port) and (self._written.filter_tagged or not port.tagged):
                 key = [pattern.holds(port.label) for pattern in self._patterns]
                 groups.setdefault((bool(key and port.label), *key), []).append(port)
+        subnet = IPv4Network((switch.address, switch.querier_ready[Dialect.IGMP].prefix_length), strict=False)
         found: dict[SwitchFilter, None] = {}
         for sources, targets in product(groups.values(), repeat=2):
             ingress, egress = (tuple(port.name for port in ports) for ports in (sources, targets))
-            path = BridgePath(bridge=self._interface, ingress=sources[0].label, egress=targets[0].label)
+            path = BridgePath(
+                bridge=self._interface,
+                broadcast=subnet.broadcast_address,
+                ingress=sources[0].label,
+                egress=targets[0].label,
+            )
             for hook, rules in self._flatten(path):
                 exits = () if hook == "prerouting" else egress
                 if exits != ingress or len(ingress) > 1:

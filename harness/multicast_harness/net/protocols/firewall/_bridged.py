@@ -38,14 +38,6 @@ _PORTS = {
 }
 _MESSAGES = {Field.MESSAGE_TYPE: Field.MESSAGE_TYPE, Field.MESSAGE_CODE: Field.MESSAGE_CODE}
 _COMMON = {field: field for field in (Field.PROTOCOL, Field.SOURCE, Field.DESTINATION, Field.HOPS)}
-_ADDRESS_TYPES: dict[int, dict[str, Ranges]] = {
-    4: {
-        "broadcast": ((0, 0x00FFFFFF), (0xFFFFFFFF, 0xFFFFFFFF)),
-        "unicast": ((0x01000000, 0xDFFFFFFF), (0xF0000000, 0xFFFFFFFE)),
-        "multicast": ((0xE0000000, 0xEFFFFFFF),),
-    },
-    6: {"unspec": ((0, 0),), "unicast": ((1, (0xFF << 120) - 1),), "multicast": ((0xFF << 120, 2**128 - 1),)},
-}
 _TYPED_ADDRESSES = {
     Field.SOURCE_KIND: Field.SOURCE,
     Field.DESTINATION_KIND: Field.DESTINATION,
@@ -65,9 +57,13 @@ class FlatRule:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BridgePath:
-    """The names of a bridge device and of the ports between which it forwards. Unknown names are empty."""
+    """The names of a bridge device and of the ports between which it forwards. Unknown names are empty.
+
+    ``broadcast`` is the broadcast address of the bridged subnet.
+    """
 
     bridge: str
+    broadcast: IPv4Address
     ingress: str = ""
     egress: str = ""
 
@@ -108,6 +104,7 @@ class Flattener:
         self.skipped: dict[str, None] = {}
         self.guessed: dict[str, None] = {}
         self._path = path
+        self._address_types = _address_types(int(path.broadcast))
         self._state = state
         self._budget = MAX_RULES
         self._version = 4
@@ -219,7 +216,7 @@ class Flattener:
         field = condition.field
         if field in _TYPED_ADDRESSES:
             names = {"unicast": "host"} if field is Field.LINK_TYPE else {}
-            types = _ADDRESS_TYPES[self._version].items()
+            types = self._address_types[self._version].items()
             ranges = [
                 item for name, items in types if condition.holds(names.get(name, name)) for item in items
             ]
@@ -257,6 +254,17 @@ class Flattener:
                 raise TooManyRulesError
             regions = remaining
         return regions
+
+
+def _address_types(broadcast: int) -> dict[int, dict[str, Ranges]]:
+    """Return the addresses of each type, by IP version."""
+    broadcasts = ((0, 0x00FFFFFF), (broadcast, broadcast), (0xFFFFFFFF, 0xFFFFFFFF))
+    groups, groups6 = (0xE0000000, 0xEFFFFFFF), (0xFF << 120, (1 << 128) - 1)
+    unicast = _complement((*broadcasts, groups), 0xFFFFFFFF)
+    return {
+        4: {"broadcast": broadcasts, "multicast": (groups,), "unicast": unicast},
+        6: {"unspec": ((0, 0),), "multicast": (groups6,), "unicast": ((1, groups6[0] - 1),)},
+    }
 
 
 def _flat(region: Region, text: str, *, drops: bool) -> FlatRule:

@@ -1,0 +1,160 @@
+"""The planned filters of a bridge's firewall agree with br_netfilter, for real rules and real packets."""
+
+import json
+import os
+import select
+import socket
+import struct
+import subprocess
+from contextlib import ExitStack
+from itertools import count
+from pathlib import Path
+
+import pytest
+from firewall_stage import ETH_P_ALL, FENCE_TYPE, LIMIT_S, MARK, frame, ip_packet
+from hypothesis import HealthCheck, assume, given, settings
+from hypothesis import strategies as st
+from multicast_harness.engine.netns.links.fabric import Fabric
+from multicast_harness.engine.netns.linux.namespaces import inside
+from multicast_harness.plan.types._filtering import dropping_rule
+from specs import FLOODING, host_of_both
+from test_packet_filter import COMING
+from test_packet_filter import pytestmark as _needs
+from test_packet_filter_generated import matches, one_of
+
+from tests.model.predicted import plan_of
+
+SETTINGS = Path("/proc/sys/net/bridge")
+pytestmark = [
+    *_needs,
+    pytest.mark.skipif(
+        not SETTINGS.exists(), reason="br_netfilter is not loaded; fix: modprobe br_netfilter"
+    ),
+]
+
+
+class RealBridge:
+    """The bridge br0 with br_netfilter enabled. Frames are sent into p1 and captured behind p2."""
+
+    def __init__(self, fabric, stack):
+        self._namespace = fabric.switch_fd("sw1")
+        self._numbers = count()
+        self._wires = []
+        for name in ("n1", "n2"):
+            with inside(fabric.host_fd(name)):
+                wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ALL))
+            wire.bind(("eth0", ETH_P_ALL))
+            self._wires.append(stack.enter_context(wire))
+        with inside(self._namespace):
+            for tool in ("iptables", "ip6tables"):
+                (SETTINGS / f"bridge-nf-call-{tool}").write_text("1", encoding="ascii")
+            subprocess.run(["ip", "address", "add", "10.0.0.200/24", "dev", "br0"], check=True)
+
+    def forwarded(self, firewall):
+        """Load the rules, and return for each test packet whether the bridge forwards it."""
+        with inside(self._namespace):
+            nft = "flush ruleset\n" + firewall.get("nft", "")
+            subprocess.run(["nft", "-f", "-"], input=nft, text=True, check=True)
+            for tool in ("iptables", "ip6tables"):
+                for line in firewall.get(tool, ()):
+                    subprocess.run([tool, *line.split()], check=True)
+        tags = [MARK + next(self._numbers).to_bytes(4, "big") for _ in COMING]
+        sender, receiver = self._wires
+        for packet, tag in zip(COMING, tags, strict=True):
+            sender.send(frame(packet, ip_packet(packet, tag)))
+        fence = b"\xff" * 6 + b"\2\0\0\0\0\3" + struct.pack("!H", FENCE_TYPE) + tags[0] + bytes(40)
+        sender.send(fence)
+        seen = []
+        while fence not in seen[-1:]:
+            assert select.select([receiver], [], [], LIMIT_S)[0], "the last frame did not arrive"
+            seen.append(receiver.recv(65536))
+        return [any(data.endswith(tag) for data in seen) for tag in tags]
+
+
+@pytest.fixture(scope="module")
+def bridge():
+    processors = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {min(processors)})  # frames then arrive in the order of sending
+    try:
+        with (
+            Fabric(switches=[FLOODING], hosts=[host_of_both(1), host_of_both(2)]) as fabric,
+            ExitStack() as stack,
+        ):
+            yield RealBridge(fabric, stack)
+    finally:
+        os.sched_setaffinity(0, processors)
+
+
+def predicted(folder, firewall):
+    """Return whether the plan forwards each test packet, or None if it ignores one of the rules."""
+    plan = plan_of(
+        folder,
+        f"""
+        scenario: A bridge with a firewall
+        source: a test
+        duration: 1s
+        network:
+          subnet: 10.0.0.0/24
+          bridges: {{br0: {{ports: {{eno1: {{}}, eno2: {{}}}}, forward_firewall: {json.dumps(firewall)}}}}}
+          nodes: {{n1: {{on: "br0:eno1"}}, n2: {{on: "br0:eno2"}}}}
+        traffic: {{data: {{mesh: all, group: 239.192.0.1}}}}
+        expect: [{{deliver: data, result: all}}]
+        """,
+    )
+    if any("cannot be evaluated" in assumption.reason for assumption in plan.assumptions):
+        return None
+    filters = [
+        item
+        for item in plan.switch("br0").filters
+        if "p1" in item.ingress and "p2" in (item.egress or ("p2",))
+    ]
+    return [not any(dropping_rule(item.rules, packet) for item in filters) for packet in COMING]
+
+
+@pytest.mark.parametrize(
+    "firewall",
+    [
+        {"iptables": ["-P FORWARD DROP"]},
+        {"iptables": ["-P INPUT DROP", "-P OUTPUT DROP"]},
+        {"iptables": ["-P FORWARD DROP", "-A FORWARD -i br0 -o br0 -p igmp -j ACCEPT"]},
+        {"iptables": ["-P FORWARD DROP", "-A FORWARD -m physdev --physdev-is-bridged -p udp -j ACCEPT"]},
+        {"ip6tables": ["-A FORWARD -m conntrack --ctstate NEW -j DROP"]},
+        {
+            "nft": "table inet t {\nchain d {\nudp dport 5405 accept\n}\nchain f {\n"
+            "type filter hook forward priority 0; policy drop;\n"
+            "ip protocol udp goto d\nmeta pkttype multicast accept\n}\n}\n"
+        },
+    ],
+    ids=["policy", "other-chains", "interfaces", "physdev", "state", "nft"],
+)
+def test_typical_rules(bridge, tmp_path, firewall):
+    assert predicted(tmp_path, firewall) == bridge.forwarded(firewall)
+
+
+def rules(version):
+    """Generate commands whose jumps lead from FORWARD to C and D, and from C to D."""
+    interfaces = st.one_of(st.just(""), one_of("-i {}", ("br0", "docker0")), one_of("-o {}", ("br+", "eth0")))
+    verdicts = ("-j ACCEPT", "-j DROP", "-j DROP", "-j RETURN")
+    commands = [
+        st.builds(f"-A {chain} {{}} {{}} {{}}".format, interfaces, matches(version), st.sampled_from(targets))
+        for chain, targets in (
+            ("FORWARD", (*verdicts, "-j C", "-j C", "-g D")),
+            ("C", (*verdicts, "-j D", "-g D")),
+            ("D", verdicts),
+        )
+    ]
+    tables = st.sampled_from(("raw -A PREROUTING", "mangle -A FORWARD", "mangle -A POSTROUTING"))
+    others = st.builds("-t {} {} -j DROP".format, tables, matches(version))
+    lines = st.lists(
+        st.one_of(*commands, commands[0], others, st.just("-P FORWARD DROP")), min_size=3, max_size=8
+    )
+    return lines.map(lambda found: ["-N C", "-N D", *found])
+
+
+@settings(max_examples=15, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
+@given(four=rules(4), six=rules(6))
+def test_generated_rules(bridge, tmp_path, four, six):
+    firewall = {"iptables": four, "ip6tables": six}
+    expected = predicted(tmp_path, firewall)
+    assume(expected is not None)
+    assert expected == bridge.forwarded(firewall)
