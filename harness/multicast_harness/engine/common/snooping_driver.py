@@ -290,9 +290,10 @@ class SnoopingDriver(ABC):
         The VLANs of a bridge with shared state process their timers together. If a query could arrive in
         between, they might elect different queriers.
         """
-        for vlan in self._bridge_vlans:
-            if vlan is not self and vlan._alarm.next_s <= now:
-                vlan._finish(vlan._tick_planes(vlan._not_before_latest(now)))
+        if self._replicas and any(replica.is_due(now) for replica in self._replicas.values()):
+            for vlan in self._bridge_vlans:
+                if vlan is not self and vlan._alarm.next_s <= now:
+                    vlan._finish(vlan._tick_planes(vlan._not_before_latest(now)))
         return self._tick_planes(now)
 
     def _tick_planes(self, now: float) -> list[Send]:

@@ -19,7 +19,7 @@ from multicast_harness.net.protocols.effects import Effect, ForwardingMode, Mess
 from multicast_harness.net.protocols.frame_classification import FrameClassification
 from multicast_harness.net.protocols.querier import Querier
 from multicast_harness.net.protocols.snooping import SnoopingSwitch
-from multicast_harness.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness.net.protocols.snooping_config import SnoopingConfig, TopologyChange
 from multicast_harness.net.wire import membership
 from multicast_harness.net.wire.membership import Address
 
@@ -61,6 +61,13 @@ class BridgeVlan(SnoopingSwitch):
         """The other VLAN whose message is being processed, or 0."""
         self._querier_vlan = 0
         """The other VLAN in which the elected querier's last query arrived, or 0."""
+        self._last_query: tuple[str, Address, float] | None = None
+        """The port, source and time of the last general query that all VLANs have processed."""
+
+    def is_due(self, now: float) -> bool:
+        """Return whether a timer has expired."""
+        due_s = self.next_deadline()
+        return due_s is not None and due_s <= now
 
     def take_shared(self) -> list[SharedMessage]:
         """Return the messages received since the last call that the other VLANs must observe."""
@@ -100,9 +107,21 @@ class BridgeVlan(SnoopingSwitch):
 
     def _learn(self, port: str, frame: bytes, read: membership.ControlFrame, now: float) -> list[Effect]:
         message = read.message
-        if not self._vlan_aware or (isinstance(message, membership.Query) and message.group is None):
+        is_general = isinstance(message, membership.Query) and message.group is None
+        if self._affects_other_vlans(port, read.source, now) if is_general else not self._vlan_aware:
             self._share(port, frame, read)
         return super()._learn(port, frame, read, now)
+
+    def _affects_other_vlans(self, port: str, source: Address, now: float) -> bool:
+        """Return whether a general query changes the shared state.
+
+        A switch queries in all of its VLANs at once. Skipping the queries that lose the election or repeat
+        the previous one keeps the cost linear in the number of VLANs.
+        """
+        config = self._config
+        if config.report_suppression or config.on_topology_change is not TopologyChange.NOTHING:
+            return True  # these features count every query
+        return self._election.accepts(source, now) and self._last_query != (port, source, now)
 
     def _receive_pim(self, port: str, frame: bytes, now: float) -> list[Effect]:
         self._share(port, frame, None)
@@ -117,6 +136,7 @@ class BridgeVlan(SnoopingSwitch):
     ) -> list[Effect]:
         if query.group is None and self._election.accepts(read.source, now):
             self._querier_vlan = self._observed_vlan
+            self._last_query = (port, read.source, now)
             if self._election.won and not self._config.vlan_snooping:
                 # The kernel floods again whenever a query starts its other querier timer.
                 self._forwarding.repeat_grace_period()
@@ -132,6 +152,14 @@ class BridgeVlan(SnoopingSwitch):
             else effect
             for effect in effects
         ]
+
+    def _update_port_lists(self) -> None:
+        self._last_query = None  # after a change of links or settings, the same query has an effect again
+        super()._update_port_lists()
+
+    def _flush(self, cause: Cause, *, remember: bool = False) -> list[Effect]:
+        self._last_query = None
+        return super()._flush(cause, remember=remember)
 
     def _unreachable_ports(self) -> frozenset[str]:
         """Return the ports through which the bridge's own frames do not enter this VLAN."""
