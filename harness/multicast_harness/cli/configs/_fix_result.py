@@ -69,6 +69,10 @@ class FixResult:
                 ]
                 for fix in (() if found is None else found.fixes)
             ],
+            "rejected": [
+                {"changes": [move.text for move in fix.moves], "harmed_vlans": list(fix.harmed_vlans)}
+                for fix in (() if found is None else found.rejected)
+            ],
             "instructions": "\n".join(self.instructions).strip(),
             "lab": None
             if proof is None

@@ -10,7 +10,8 @@ from dataclasses import dataclass, replace
 
 import click
 
-from multicast_harness.assumptions import Assumption
+from multicast_harness.assumptions import Assumption, AssumptionKind
+from multicast_harness.cli.configs._fix_inputs import scenario_argument
 from multicast_harness.cli.configs._fix_result import FixResult, LabProof
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option, strict_option
 from multicast_harness.cli.shared.prediction_options import PredictionOptions, prediction_options
@@ -41,10 +42,11 @@ _RATINGS = {Risk.NONE: "recommended", Risk.SOME: "possible", Risk.MUCH: "not rec
 
 _EXAMPLES = """Search for changes that fix a network that fails its expectations.
 
-The candidates are changes that an administrator can make: enabling a querier on one of the devices, giving
-the querier an address, disabling snooping, or changing the MTU, netmtu, firewall rules or transport. The
-model evaluates every set of up to three changes against all of the scenario's expectations, starting with the
-smallest sets.
+The input is a scenario, or the configuration files that mcast import reads. The candidates are changes that
+an administrator can make: enabling a querier or a port, correcting a VLAN or a port-channel, permitting IGMP
+in an ACL or firewall, or changing snooping, the MTU or the transport. The model evaluates every set of up to
+three changes against all of the scenario's expectations, starting with the smallest sets. It rejects a set
+that stops multicast in another VLAN.
 
 For the best set, mcast fix prints the configuration commands, how to undo them and what to do first. It never
 applies them to your devices. It then verifies the fix by running the network in a lab before and after the
@@ -53,7 +55,7 @@ change.
 \b
 Examples:
   mcast fix customer.scenario.yaml
-  mcast import sw1.cfg sw2.cfg corosync.conf -o customer.scenario.yaml && mcast fix customer.scenario.yaml
+  mcast fix sw1.cfg sw2.cfg pve1.interfaces corosync.conf
   mcast fix scenarios/two-switches/cisco-catalyst.scenario.yaml::as-shipped --as one-querier
   mcast fix customer.scenario.yaml --backend virtual      verify on a host that does not allow namespaces
 
@@ -64,7 +66,12 @@ Each conclusion lists the assumptions that it depends on. With --strict, any suc
 
 
 @click.command(name="fix", help=_EXAMPLES)
-@click.argument("file", metavar="FILE[::VARIANT]")
+@click.argument("files", metavar="FILE[::VARIANT] | CONFIGURATION...", nargs=-1, required=True)
+@click.option(
+    "--vlan",
+    type=click.IntRange(1, 4094),
+    help="The cluster's VLAN, for configuration files. Detected by default.",
+)
 @click.option("--as", "other", metavar="VARIANT", help="Use this variant's expectations.")
 @click.option(
     "--within",
@@ -88,7 +95,7 @@ Each conclusion lists the assumptions that it depends on. With --strict, any suc
 @all_assumptions_option
 @prediction_options
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
-    file: str,
+    files: tuple[str, ...],
     other: str | None,
     within_s: float,
     no_lab: bool,
@@ -98,11 +105,12 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     wants_json: bool = False,
     strict: bool = False,
     all_assumptions: bool = False,
+    vlan: int | None = None,
 ) -> ExitCode:
     """Search for fixes, verify the best one and print the result."""
     if backend is not None:
         check_backend(backend)
-    chosen = variants((file,), ())
+    chosen = variants((click.get_current_context().with_resource(scenario_argument(files, vlan)),), ())
     expect = variants((f"{chosen[0].file}::{other}",), ())[0] if other and chosen else None
     output = _Output(is_silent=wants_json, all_assumptions=all_assumptions)
     results = []
@@ -154,8 +162,11 @@ def _fix(lines: FixCommands, within_s: float, output: _Output) -> FixResult:
     assumptions = _assumptions(lines.by, plan, *(fix.plan for fix in found.fixes[:1]))
     if found.fixes:
         assumptions += tuple(unproven_effects(lines.variant, plan, found.fixes[0].plan))
+        if error := found.fixes[0].unchecked:
+            reason = f"the effect of the fix on the other VLANs could not be evaluated: {error}"
+            assumptions += (Assumption(kind=AssumptionKind.NOT_MODELLED, file=str(plan.file), reason=reason),)
     output.conclusion(conclusion, assumptions)
-    output.lines(candidates)
+    output.lines((*candidates, *_rejected_lines(found)))
     instructions = tuple(lines.instructions_for(found.fixes[0])) if found.fixes else ()
     output.lines(instructions)
     return FixResult(plan=plan, assumptions=assumptions, found=found, instructions=instructions)
@@ -228,6 +239,15 @@ def _result_lines(plan: Plan, found: SearchResult, took_s: float) -> Iterator[st
             yield from (f"     {line}" for line in _change_lines(move))
     if (rest := len(found.fixes) - _MAX_SHOWN) > 0:
         yield f"and {rest} more"
+
+
+def _rejected_lines(found: SearchResult) -> Iterator[str]:
+    """Warn against the smallest combinations that would fix the cluster at the expense of another VLAN."""
+    smallest = [fix for fix in found.rejected if len(fix.moves) == len(found.rejected[0].moves)]
+    for fix in smallest[:_MAX_SHOWN]:
+        vlans = f"VLAN{'s' if len(fix.harmed_vlans) > 1 else ''} {', '.join(map(str, fix.harmed_vlans))}"
+        changes = " and ".join(move.text for move in fix.moves)
+        yield f"Do not only {changes}: that fixes the cluster, but stops multicast in {vlans}."
 
 
 def _rating(fix: Fix) -> str:

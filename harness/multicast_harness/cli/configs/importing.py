@@ -145,6 +145,17 @@ def command(
     return ExitCode.BAD_INPUT if found.unknown or not found.devices else ExitCode.PASSED
 
 
+def _imported_text(files: tuple[str, ...], vlan: int | None) -> str:
+    """Return the scenario for configuration files. Raises BadParameter or ScenarioError."""
+    found = _read_inputs(files, "")
+    if found.unknown or not found.devices:
+        names = ", ".join(found.unknown or files)
+        message = f"{names}: configuration format not recognised; use mcast import --platform to specify it"
+        raise click.BadParameter(message, param_hint="FILE")
+    valid = valid_draft(_draft(found, vlan), found.devices)
+    return scenario_text(valid.draft, (), max_speed=valid.speed)
+
+
 def _read_inputs(files: tuple[str, ...], platform: str) -> ParsedInputs:
     """Parse the input files. Raises BadParameter or ScenarioError."""
     found = ParsedInputs()

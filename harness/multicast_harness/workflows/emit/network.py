@@ -12,12 +12,16 @@ from multicast_harness.scenario.profiles import load
 from multicast_harness.scenario.profiles.loader import is_file
 from multicast_harness.scenario.switches import Switch
 from multicast_harness.workflows.emit import data
-from multicast_harness.workflows.emit.model import Platform
+from multicast_harness.workflows.emit._port_steps import port_steps
+from multicast_harness.workflows.emit._real_names import bridge_name, with_port_names
+from multicast_harness.workflows.emit.model import Kind, Platform
 from multicast_harness.workflows.emit.ports import moved_ports
 from multicast_harness.workflows.emit.settings import Setting, Settings, Value, settings_of
 from multicast_harness.workflows.emit.steps import Steps, describe_setting, steps_between
 
 _SECTIONS = ("switches", "bridges")
+_PREPARATIONS = frozenset({Kind.VLAN_SNOOPING_ON, Kind.SNOOPING_OFF})
+"""Devices with these steps are changed first, because a new querier elsewhere would stop their flooding."""
 _DEFAULT_MTU = 1500
 _PORT = re.compile(r":[^:]*$")
 _VLAN = re.compile(r"\.\d+$")
@@ -86,13 +90,9 @@ def commands_for_changes(before: Network, after: Network, other: str = "") -> tu
     found: list[DeviceCommands] = []
     for section in _SECTIONS:
         for name, switch in getattr(after, section).items():
-            old = getattr(before, section)[name]
-            then, now = _all_settings(before, name, old), _all_settings(after, name, switch)
-            _complete_mtus(then, now, before, after)
-            _keep_addresses(then, now, old)
-            if then == now:
-                continue
-            found.append(_part(name, switch, _platform_of(switch) or others, then, now, _subnet(after)))
+            part = _changed_switch(before, after, name, getattr(before, section)[name], switch, others)
+            found += [part] if part is not None else []
+    found = sorted(found, key=lambda part: not any(step.kind in _PREPARATIONS for step in part.steps.steps))
     for name, router in after.routers.items():
         if router != before.routers[name]:
             steps = Steps(
@@ -109,6 +109,25 @@ def commands_for_changes(before: Network, after: Network, other: str = "") -> tu
 # --- one switch ---------------------------------------------------------------------------------------------
 
 
+def _changed_switch(
+    before: Network, after: Network, name: str, old: Switch, new: Switch, other: Platform | None
+) -> DeviceCommands | None:
+    """Return the commands for one switch, or None if it does not change."""
+    is_split = old.vlan_snooping is False and new.vlan_snooping is True
+    compared = new.model_copy(update={"vlan_snooping": False}) if is_split else new
+    then, now = _all_settings(before, name, old), _all_settings(after, name, compared)
+    now |= {Setting(key="vlan_snooping"): True} if is_split else {}
+    _complete_mtus(then, now, before, after)
+    _keep_addresses(then, now, old)
+    platform = _platform_of(old) or other
+    ports = port_steps(platform, old, new)
+    if then == now and not (ports.steps or ports.without):
+        return None
+    part = _part(name, compared, platform, then, now, after)
+    steps = Steps(steps=(*ports.steps, *part.steps.steps), without=(*ports.without, *part.steps.without))
+    return replace(part, steps=steps)
+
+
 def _emitted(network: Network, name: str, switch: Switch, other: Platform | None) -> DeviceCommands:
     wanted = _all_settings(network, name, switch)
     own = None if other is not None else _platform_of(switch)
@@ -118,7 +137,7 @@ def _emitted(network: Network, name: str, switch: Switch, other: Platform | None
         else {setting: value for setting, value in wanted.items() if _is_default(switch, setting, value)}
     )
     rest = {setting: value for setting, value in wanted.items() if setting not in shipped}
-    part = _part(name, switch, other or own, {}, rest, _subnet(network))
+    part = _part(name, switch, other or own, {}, rest, network)
     return replace(
         part, shipped=tuple(describe_setting(setting, value) for setting, value in shipped.items())
     )
@@ -130,7 +149,7 @@ def _part(
     platform: Platform | None,
     before: Settings,
     after: Settings,
-    subnet: IPv4Network | None,
+    network: Network,
 ) -> DeviceCommands:
     devices = device_names(name, switch.count)
     if platform is None:
@@ -141,17 +160,20 @@ def _part(
     names = {number: vlan.name for number, vlan in vlans.items() if vlan.name is not None}
     steps = steps_between(
         platform,
-        before,
-        after,
-        vlans=tuple(vlans),
+        with_port_names(before, network, name, switch),
+        with_port_names(after, network, name, switch),
+        vlans=() if switch.vlan_snooping is False else tuple(vlans),
         names=names,
-        subnet=subnet if len(vlans) <= 1 else None,
+        subnet=_subnet(network) if len(vlans) <= 1 else None,
+        bridge=bridge_name(network, name),
     )
     return DeviceCommands(devices=devices, title=platform.title, platform=platform, steps=steps, names=names)
 
 
 def _platform_of(switch: Switch) -> Platform | None:
-    return data.platform_for_profile(switch.profile, vlans=bool(switch.vlans))
+    return data.platform_for_profile(
+        switch.profile, vlans=bool(switch.vlans) and switch.vlan_snooping is not False
+    )
 
 
 def device_names(name: str, count: int | None) -> tuple[str, ...]:

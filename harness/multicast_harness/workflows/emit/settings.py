@@ -16,6 +16,8 @@ from multicast_harness.scenario.switches import MldSettings, Switch, SwitchSetti
 Value = bool | int | float | str
 _IGNORED_KEYS = frozenset(
     {"profile", "emulated", "count", "vlans", "vlan_snooping", "name", "address", "mtu", "bond"}
+    | {"ports", "acls", "acl_in", "acl_out", "state", "svi", "private", "lines", "mlag_peer", "vlan_aware"}
+    | {"forward_firewall"}
 )
 _HANDLED_SEPARATELY = frozenset({"snooping", "querier", "mld", "storm_control", "static_groups"})
 _PORT_LISTS = ("router_ports", "fast_leave_ports", "no_unregistered_ports")
@@ -26,13 +28,14 @@ class Setting:
     """A single setting, identified by its scenario key, such as ``querier.version``.
 
     ``vlan`` is None for a switch-wide setting. ``port`` and ``group`` are set if the setting applies to a
-    specific port or group.
+    specific port or group. ``is_named`` is true if ``port`` is the name in the switch's configuration.
     """
 
     key: str
     vlan: int | None = None
     port: str = ""
     group: str = ""
+    is_named: bool = False
 
 
 Settings = dict[Setting, Value]
@@ -44,7 +47,10 @@ def settings_of(switch: Switch, mtu: int | None = None) -> Settings:
     size = switch.mtu or mtu
     if size is not None:
         found[Setting(key="mtu")] = size
-    if switch.vlans is None:
+    for name, port in switch.ports.items():
+        if port.mtu is not None:
+            found[Setting(key="mtu", port=name)] = port.mtu
+    if switch.vlans is None or switch.vlan_snooping is False:
         found |= _of_domain((switch,), None, is_one=switch.count is None)
         return found
     if switch.snooping is not None and not any(vlan.snooping is not None for vlan in switch.vlans.values()):

@@ -41,6 +41,7 @@ _VALUES: dict[str, Kind] = {
     "static_groups": Kind.STATIC_GROUP,
     "mtu": Kind.MTU,
     "trunk": Kind.SOME_VLANS,
+    "vlan_snooping": Kind.VLAN_SNOOPING_ON,
 }
 _PER_PORT = frozenset({"fast_leave_ports", "no_unregistered_ports"})
 """Settings that need a per-port command. A switch-wide command would affect other ports too."""
@@ -50,6 +51,7 @@ _WORDS = {
     "static_groups": "static group",
     "fast_leave_ports": "fast leave",
     "mtu": "MTU",
+    "vlan_snooping": "per-VLAN snooping",
 }
 _NO_ADDRESS = "0.0.0.0"  # noqa: S104  a query source address, not a bind address
 _FIRST, _SNOOPING, _BEFORE, _QUERIER, _LAST = range(5)
@@ -62,6 +64,7 @@ _STAGES = {
     Kind.MTU: _FIRST,
     Kind.ALL_VLANS: _FIRST,
     Kind.MORE_VLANS: _FIRST,
+    Kind.VLAN_SNOOPING_ON: _FIRST,
     Kind.ROUTER_PORT: _BEFORE,
     Kind.STATIC_GROUP: _BEFORE,
     Kind.QUERIER_ADDRESS: _BEFORE,
@@ -125,11 +128,18 @@ class _SwitchInfo:
     names: Mapping[int, str]
     subnet: IPv4Network | None
     mtu_header: int
+    bridge: str
 
     def filling(self, setting: Setting, value: Value | None, address: str) -> TemplateValues:
         name = "" if setting.vlan is None else self.names.get(setting.vlan, "")
         return template_values(
-            setting, value, address=address, subnet=self.subnet, vlan_name=name, mtu_header=self.mtu_header
+            setting,
+            value,
+            address=address,
+            subnet=self.subnet,
+            vlan_name=name,
+            mtu_header=self.mtu_header,
+            bridge=self.bridge,
         )
 
 
@@ -141,12 +151,16 @@ def steps_between(
     vlans: tuple[int, ...] = (),
     names: Mapping[int, str] | None = None,
     subnet: IPv4Network | None = None,
+    bridge: str = "",
 ) -> Steps:
     """Return the steps that change the settings ``before`` to ``after``.
 
-    ``vlans`` are the VLANs of the switch, and ``names`` are their names on the switch.
+    ``vlans`` are the VLANs of the switch, and ``names`` are their names on the switch. ``bridge`` is the
+    name of a Linux bridge on its host, if known.
     """
-    about = _SwitchInfo(vlans=vlans, names=names or {}, subnet=subnet, mtu_header=platform.mtu_header)
+    about = _SwitchInfo(
+        vlans=vlans, names=names or {}, subnet=subnet, mtu_header=platform.mtu_header, bridge=bridge
+    )
     steps: list[Step] = []
     without: list[str] = []
     for change in _changes(before, after):
@@ -348,15 +362,16 @@ def describe_setting(setting: Setting, value: Value | None) -> str:
         case _:
             parts.append(str(value))
     parts += [
-        f"on {_port_name(setting.port)}" if setting.port else "",
+        f"on {_port_name(setting)}" if setting.port else "",
         f"in VLAN {setting.vlan}" if setting.vlan else "",
     ]
     return " ".join(part for part in parts if part)
 
 
-def _port_name(port: str) -> str:
-    """Describe a port, which the scenario identifies by its number or by its neighbour."""
-    return f"port {quote_name(port)}" if is_port_number(port) else f"the port to {quote_name(port)}"
+def _port_name(setting: Setting) -> str:
+    """Describe a port, which the scenario identifies by its name, its number or its neighbour."""
+    port = quote_name(setting.port)
+    return f"port {port}" if setting.is_named or is_port_number(setting.port) else f"the port to {port}"
 
 
 def _no_command_reason(platform: Platform, change: _Change) -> str:

@@ -1,7 +1,7 @@
 """Fills in command templates with scenario values, using upper-case placeholders for missing values.
 
-Only numbers, addresses, and names made of letters, digits, hyphens, dots and underscores are substituted, so
-a value cannot break a command.
+Only numbers, addresses, and names that contain no special characters are substituted, so a value cannot break
+a command.
 """
 
 from __future__ import annotations
@@ -39,6 +39,8 @@ GENERAL_FIELDS = frozenset(_PLACEHOLDERS)
 ANY_ADDRESS = ""
 """The value for a querier that needs an address, where any address will do."""
 _VLAN_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
+_SAFE_NAME = re.compile(r"(?:[A-Za-z-]+ )?[A-Za-z0-9][A-Za-z0-9_./:-]*")
+"""A port or ACL name. Some platforms put a space between the type and the number of a port."""
 _TEXT = re.compile(r"[A-Za-z0-9 _.:/,-]+")
 
 
@@ -77,6 +79,11 @@ def quote_name(name: str) -> str:
     return name if _TEXT.fullmatch(name) else ascii(name)
 
 
+def is_safe_name(name: str) -> bool:
+    """Return whether a port or ACL name can be inserted into a command unchanged."""
+    return _SAFE_NAME.fullmatch(name) is not None
+
+
 def is_port_number(name: str) -> bool:
     """Return whether a port is identified by its number, such as ``p3``, rather than by its neighbour."""
     return _NUMBERED.fullmatch(name) is not None
@@ -95,11 +102,13 @@ def template_values(
     subnet: IPv4Network | None = None,
     vlan_name: str = "",
     mtu_header: int = 0,
+    bridge: str = "",
 ) -> TemplateValues:
     """Return the values for one setting.
 
     ``address`` is the querier's, ``subnet`` and ``vlan_name`` are the VLAN's, if known. ``mtu_header``
-    is added to an MTU, because scenarios specify the size of the IP packet.
+    is added to an MTU, because scenarios specify the size of the IP packet. ``bridge`` is the name of a Linux
+    bridge on its host, if known.
     """
     found: dict[str, str] = {}
     meaning: dict[str, str] = {}
@@ -109,7 +118,11 @@ def template_values(
             found["vlan_name"] = vlan_name
         else:
             meaning["vlan_name"] = f"the name of VLAN {setting.vlan} on the switch"
-    if setting.port:
+    if bridge:
+        found["bridge"] = bridge
+    if setting.is_named and is_safe_name(setting.port):
+        found["port"] = setting.port
+    elif setting.port:
         found["port"], meaning["port"] = _port(setting.port)
     if setting.group:
         found |= {"group": setting.group, "mac": _mac(setting.group)}

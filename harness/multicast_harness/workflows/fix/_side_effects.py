@@ -25,6 +25,7 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
     for bridge in after.switches if vlan is not None else ():
         if (
             bridge.platform is DataPlane.LINUX_BRIDGE
+            and bridge.vlan is None
             and not bridge.is_bond
             and bridge.behaviour[Dialect.IGMP].snooping
         ):

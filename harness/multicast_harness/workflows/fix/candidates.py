@@ -9,6 +9,8 @@ from itertools import chain
 
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant
+from multicast_harness.workflows.fix._bridge_candidates import bridge_changes
+from multicast_harness.workflows.fix._port_candidates import port_changes
 from multicast_harness.workflows.fix.host_candidates import host_changes
 from multicast_harness.workflows.fix.model import CandidateChange, Change, Place, Risk
 from multicast_harness.workflows.fix.switch_candidates import switch_changes
@@ -27,6 +29,8 @@ def candidate_changes(variant: LoadedVariant, plan: Plan) -> tuple[CandidateChan
     network = variant.scenario.network
     found = chain(
         switch_changes(network, plan),
+        port_changes(variant, plan),
+        bridge_changes(network),
         host_changes(network),
         vlan_changes(network),
         cluster_changes(variant, plan),

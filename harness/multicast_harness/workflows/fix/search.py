@@ -1,7 +1,7 @@
 """Searches for combinations of changes that fix a network, evaluating the smallest ones first.
 
 Combinations of equal size are evaluated in order of risk. Once one works, the remaining combinations of that
-size are also evaluated, so that the user can choose.
+size are also evaluated, so that the user can choose. A combination that harms another VLAN is rejected.
 """
 
 from __future__ import annotations
@@ -9,17 +9,19 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import combinations
 from pathlib import Path
 
 from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
+from multicast_harness.errors import ScenarioError
 from multicast_harness.plan.build import build
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.source import Mapping, parse, put
+from multicast_harness.workflows.fix._other_vlans import OtherVlans
 from multicast_harness.workflows.fix.candidates import CandidateChange, Change, candidate_changes
 
 MAX_CHANGES = 3
@@ -32,6 +34,10 @@ class Fix:
 
     moves: tuple[CandidateChange, ...]
     plan: Plan
+    harmed_vlans: tuple[int, ...] = ()
+    """The other VLANs in which the changes would stop multicast."""
+    unchecked: str = ""
+    """The error that prevented the evaluation of the other VLANs, if any."""
 
     @property
     def risk(self) -> int:
@@ -52,6 +58,8 @@ class SearchResult:
     size: int
     is_complete: bool
     first_s: float | None = None
+    rejected: tuple[Fix, ...] = ()
+    """The combinations that meet the expectations but harm another VLAN."""
 
 
 def find_fixes(
@@ -73,28 +81,38 @@ def find_fixes(
     """
     campaign = by or Batch()
     possible = candidate_changes(variant, plan)
+    others = OtherVlans(variant=variant, plan=plan, batch=campaign, apply=apply_changes)
     began_s = time.monotonic()
-    judged, first_s = 0, None
-    for size in range(1, MAX_CHANGES + 1):
-        sets = sorted(combinations(possible, size), key=lambda chosen: sum(move.risk for move in chosen))
-        fixes: list[Fix] = []
+    result = SearchResult(fixes=(), judged=0, size=0, is_complete=True)
+    while not result.fixes and result.size < MAX_CHANGES:
+        result = replace(result, size=result.size + 1)
+        sets = sorted(
+            combinations(possible, result.size), key=lambda chosen: sum(move.risk for move in chosen)
+        )
         with closing(_evaluate(campaign, variant, sets, expect)) as judgments:
             for number, chosen in enumerate(sets):
                 if time.monotonic() > began_s + within_s:
-                    return SearchResult(
-                        fixes=tuple(fixes), judged=judged, size=size, is_complete=False, first_s=first_s
-                    )
-                told(size, number, len(sets))
-                if next(judgments):
-                    first_s = first_s or time.monotonic() - began_s
-                    fixes.append(Fix(moves=chosen, plan=build(apply_changes(variant, chosen, expect))))
-                    healed(fixes[-1])
-                judged += 1
-        if fixes:
-            return SearchResult(
-                fixes=tuple(fixes), judged=judged, size=size, is_complete=True, first_s=first_s
-            )
-    return SearchResult(fixes=(), judged=judged, size=MAX_CHANGES, is_complete=True)
+                    return replace(result, is_complete=False)
+                told(result.size, number, len(sets))
+                result = replace(result, judged=result.judged + 1)
+                if not next(judgments):
+                    continue
+                fix = _checked(Fix(moves=chosen, plan=build(apply_changes(variant, chosen, expect))), others)
+                if fix.harmed_vlans:
+                    result = replace(result, rejected=(*result.rejected, fix))
+                else:
+                    first_s = result.first_s or time.monotonic() - began_s
+                    result = replace(result, fixes=(*result.fixes, fix), first_s=first_s)
+                    healed(fix)
+    return result
+
+
+def _checked(fix: Fix, others: OtherVlans) -> Fix:
+    """Return a fix with its effect on the other VLANs filled in."""
+    try:
+        return replace(fix, harmed_vlans=others.harmed_by(fix.moves))
+    except ScenarioError as error:
+        return replace(fix, unchecked=error.problems[0].message)
 
 
 def is_healthy(plan: Plan, by: Batch) -> bool:

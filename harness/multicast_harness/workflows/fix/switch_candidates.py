@@ -17,7 +17,20 @@ from multicast_harness.workflows.fix.model import CandidateChange, Place, Risk
 _NO_SETTINGS = frozenset(
     {
         *("profile", "emulated", "count", "vlans", "on", "vlan", "address", "address6", "mtu", "port"),
-        *("starts", "nics", "routes", "bond", "name"),
+        *(
+            "starts",
+            "nics",
+            "routes",
+            "bond",
+            "name",
+            "tagged",
+            "ports",
+            "acls",
+            "acl_in",
+            "acl_out",
+            "lines",
+        ),
+        *("state", "svi", "private", "mlag_peer", "vlan_aware", "vlan_snooping", "forward_firewall"),
     }
 )
 """Keys that describe the identity and topology of a switch or router, not its settings."""
@@ -44,6 +57,8 @@ def switch_changes(network: Network, plan: Plan) -> Iterator[CandidateChange]:
 def _switches(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
         for name, written in entries.items():
+            if written.vlan_snooping is False:
+                continue  # bridge_changes covers these bridges
             for place, domains, where in _domains(name, written, plan):
                 yield from _snooping_changes(("network", section, name, *place), domains, where)
 
@@ -55,12 +70,12 @@ def _domains(name: str, written: Switch, plan: Plan) -> Iterator[tuple[Place, tu
     called = name if written.count is None else f"{name}1"
     if written.count is not None and written.count > 1:
         called = f"{name}1 to {name}{written.count}"
-    if not written.vlans:
+    if not written.vlans or written.vlan_snooping is False:
         yield (), tuple(own), called
         return
     for vlan in written.vlans:
-        of_vlan = tuple(switch for switch in own if switch.vlan == vlan)
-        yield ("vlans", str(vlan)), of_vlan, f"{called} in VLAN {vlan}"
+        if of_vlan := tuple(switch for switch in own if switch.vlan == vlan):
+            yield ("vlans", str(vlan)), of_vlan, f"{called} in VLAN {vlan}"
 
 
 def _snooping_changes(loc: Place, switches: tuple[PlanSwitch, ...], where: str) -> Iterator[CandidateChange]:
@@ -198,6 +213,9 @@ def _written_mtus(network: Network) -> Iterator[Place]:
             for key in ("mtu", "port_mtu"):
                 if getattr(entry, key, None) is not None:
                     yield ("network", section, name, key)
+            for label, port in getattr(entry, "ports", {}).items():
+                if port.mtu is not None:
+                    yield ("network", section, name, "ports", label, "mtu")
     if isinstance(network.links, tuple):
         for index, link in enumerate(network.links):
             if getattr(link, "mtu", None) is not None:

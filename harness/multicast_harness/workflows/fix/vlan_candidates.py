@@ -45,7 +45,7 @@ def vlan_changes(network: Network) -> Iterator[CandidateChange]:
 
 def _nodes(network: Network) -> Iterator[_Port]:
     for name, node in network.nodes.items():
-        if node.vlan is not None:
+        if node.vlan is not None and not node.tagged:
             place = ("network", "nodes", name, "vlan")
             yield _Port(name=name, vlan=node.vlan, place=place, count=node.count or 1)
 

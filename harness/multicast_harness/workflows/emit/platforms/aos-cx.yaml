@@ -144,3 +144,49 @@ changes:
     proof: show ipv6 mld snooping vlan {vlan}
     source: remembered
     verified: false
+  port enabled:
+    lines: |
+      interface {port}
+       no shutdown
+    undo: |
+      interface {port}
+       shutdown
+    proof: show interface {port}
+    source: remembered
+    verified: false
+  access vlan:
+    lines: |
+      interface {port}
+       vlan access {vlan}
+    undo: |
+      interface {port}
+       vlan access {vlan_before}
+    proof: show vlan port {port}
+    source: remembered
+    verified: false
+  native vlan:
+    lines: |
+      interface {port}
+       vlan trunk native {vlan}
+    undo: |
+      interface {port}
+       vlan trunk native {vlan_before}
+    proof: show vlan port {port}
+    source: remembered
+    verified: false
+  more vlans on trunk:
+    lines: |
+      interface {port}
+       vlan trunk allowed {vlans}
+    undo: |
+      interface {port}
+       no vlan trunk allowed {vlans}
+    proof: show vlan port {port}
+    source: remembered
+    verified: false
+  vlan created:
+    lines: vlan {vlan}
+    undo: no vlan {vlan}
+    proof: show vlan {vlan}
+    source: remembered
+    verified: false

@@ -19,6 +19,8 @@ sources:
   configurations: >-
     Running configurations, and scripts that remove a trunk's allowed VLAN list or change individual VLANs in
     it
+  remembered: >-
+    General knowledge
 
 changes:
   snooping off:
@@ -166,3 +168,120 @@ changes:
     watch: a single MLD querier serves all VLANs, and it needs a link-local address
     source: genie
     verified: true
+  port enabled:
+    lines: |
+      interface {port}
+       no shutdown
+    undo: |
+      interface {port}
+       shutdown
+    proof: show interfaces {port} status
+    source: configurations
+    verified: true
+  access vlan:
+    lines: |
+      interface {port}
+       switchport access vlan {vlan}
+    undo: |
+      interface {port}
+       switchport access vlan {vlan_before}
+    proof: show interfaces {port} switchport
+    source: configurations
+    verified: true
+  native vlan:
+    lines: |
+      interface {port}
+       switchport trunk native vlan {vlan}
+    undo: |
+      interface {port}
+       switchport trunk native vlan {vlan_before}
+    proof: show interfaces trunk
+    source: configurations
+    verified: true
+  trunk mode:
+    lines: |
+      interface {port}
+       switchport trunk allowed vlan {vlans}
+       switchport mode trunk
+    undo: |
+      interface {port}
+       switchport mode access
+       no switchport trunk allowed vlan
+    proof: show interfaces trunk
+    source: configurations
+    verified: true
+  vlan created:
+    lines: vlan {vlan}
+    undo: no vlan {vlan}
+    proof: show vlan id {vlan}
+    source: configurations
+    verified: true
+  vlan active:
+    lines: |
+      vlan {vlan}
+       state active
+    undo: |
+      vlan {vlan}
+       state suspend
+    proof: show vlan id {vlan}
+    watch: >-
+      if the VLAN was disabled with "shutdown", use "no shutdown" instead
+    source: remembered
+    verified: false
+  vlan interface enabled:
+    lines: |
+      interface Vlan{vlan}
+       no shutdown
+    undo: |
+      interface Vlan{vlan}
+       shutdown
+    proof: show ip interface brief
+    source: configurations
+    verified: true
+  lag mode:
+    lines: |
+      interface {port}
+       no channel-group
+       channel-group {number} mode {mode}
+    undo: |
+      interface {port}
+       no channel-group
+       channel-group {number} mode {mode_before}
+    proof: show etherchannel {number} summary
+    watch: >-
+      the members of a port-channel must use the same mode, so the port-channel is down until all of them are
+      changed
+    source: remembered
+    verified: false
+  acl entry:
+    lines: |
+      ip access-list extended {acl}
+       1 permit {match}
+    undo: |
+      ip access-list extended {acl}
+       no 1
+    proof: show ip access-lists {acl}
+    watch: >-
+      if sequence number 1 is in use, resequence the list first; the entry applies wherever the list is used
+    source: remembered
+    verified: false
+  acl removed:
+    lines: |
+      interface {port}
+       no ip access-group {acl} {direction}
+    undo: |
+      interface {port}
+       ip access-group {acl} {direction}
+    proof: show running-config interface {port}
+    source: remembered
+    verified: false
+  port unprotected:
+    lines: |
+      interface {port}
+       no switchport protected
+    undo: |
+      interface {port}
+       switchport protected
+    proof: show interfaces {port} switchport
+    source: remembered
+    verified: false

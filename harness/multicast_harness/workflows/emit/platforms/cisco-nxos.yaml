@@ -182,3 +182,110 @@ changes:
     watch: only newer Nexus 9000 models support this command
     source: remembered
     verified: false
+  port enabled:
+    lines: |
+      interface {port}
+       no shutdown
+    undo: |
+      interface {port}
+       shutdown
+    proof: show interface {port} status
+    source: configurations
+    verified: true
+  access vlan:
+    lines: |
+      interface {port}
+       switchport access vlan {vlan}
+    undo: |
+      interface {port}
+       switchport access vlan {vlan_before}
+    proof: show interface {port} switchport
+    source: configurations
+    verified: true
+  native vlan:
+    lines: |
+      interface {port}
+       switchport trunk native vlan {vlan}
+    undo: |
+      interface {port}
+       switchport trunk native vlan {vlan_before}
+    proof: show interface trunk
+    source: configurations
+    verified: true
+  trunk mode:
+    lines: |
+      interface {port}
+       switchport trunk allowed vlan {vlans}
+       switchport mode trunk
+    undo: |
+      interface {port}
+       switchport mode access
+       no switchport trunk allowed vlan
+    proof: show interface trunk
+    source: configurations
+    verified: true
+  vlan created:
+    lines: vlan {vlan}
+    undo: no vlan {vlan}
+    proof: show vlan id {vlan}
+    source: configurations
+    verified: true
+  vlan active:
+    lines: |
+      vlan {vlan}
+       state active
+    undo: |
+      vlan {vlan}
+       state suspend
+    proof: show vlan id {vlan}
+    watch: >-
+      if the VLAN was disabled with "shutdown", use "no shutdown" instead
+    source: remembered
+    verified: false
+  vlan interface enabled:
+    lines: |
+      interface Vlan{vlan}
+       no shutdown
+    undo: |
+      interface Vlan{vlan}
+       shutdown
+    proof: show ip interface brief
+    source: configurations
+    verified: true
+  lag mode:
+    lines: |
+      interface {port}
+       no channel-group
+       channel-group {number} mode {mode}
+    undo: |
+      interface {port}
+       no channel-group
+       channel-group {number} mode {mode_before}
+    proof: show port-channel summary
+    watch: >-
+      the members of a port-channel must use the same mode, so the port-channel is down until all of them are
+      changed
+    source: remembered
+    verified: false
+  acl entry:
+    lines: |
+      ip access-list {acl}
+       1 permit {match}
+    undo: |
+      ip access-list {acl}
+       no 1
+    proof: show ip access-lists {acl}
+    watch: >-
+      if sequence number 1 is in use, resequence the list first; the entry applies wherever the list is used
+    source: remembered
+    verified: false
+  acl removed:
+    lines: |
+      interface {port}
+       no ip port access-group {acl} {direction}
+    undo: |
+      interface {port}
+       ip port access-group {acl} {direction}
+    proof: show running-config interface {port}
+    source: remembered
+    verified: false

@@ -92,3 +92,49 @@ changes:
     watch: use fast leave only if a single host is connected to the port
     source: wx3000e
     verified: true
+  port enabled:
+    lines: |
+      interface {port}
+       undo shutdown
+    undo: |
+      interface {port}
+       shutdown
+    proof: display interface {port}
+    source: remembered
+    verified: false
+  access vlan:
+    lines: |
+      interface {port}
+       port access vlan {vlan}
+    undo: |
+      interface {port}
+       port access vlan {vlan_before}
+    proof: display vlan {vlan}
+    source: remembered
+    verified: false
+  native vlan:
+    lines: |
+      interface {port}
+       port trunk pvid vlan {vlan}
+    undo: |
+      interface {port}
+       port trunk pvid vlan {vlan_before}
+    proof: display interface {port}
+    source: remembered
+    verified: false
+  more vlans on trunk:
+    lines: |
+      interface {port}
+       port trunk permit vlan {vlans}
+    undo: |
+      interface {port}
+       undo port trunk permit vlan {vlans}
+    proof: display vlan {vlans}
+    source: remembered
+    verified: false
+  vlan created:
+    lines: vlan {vlan}
+    undo: undo vlan {vlan}
+    proof: display vlan {vlan}
+    source: remembered
+    verified: false

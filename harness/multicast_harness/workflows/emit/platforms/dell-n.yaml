@@ -128,3 +128,43 @@ changes:
     proof: show ipv6 mld snooping
     source: remembered
     verified: false
+  port enabled:
+    lines: |
+      interface {port}
+       no shutdown
+    undo: |
+      interface {port}
+       shutdown
+    proof: show interfaces switchport {port}
+    source: remembered
+    verified: false
+  access vlan:
+    lines: |
+      interface {port}
+       switchport access vlan {vlan}
+    undo: |
+      interface {port}
+       switchport access vlan {vlan_before}
+    proof: show interfaces switchport {port}
+    source: remembered
+    verified: false
+  native vlan:
+    lines: |
+      interface {port}
+       switchport trunk native vlan {vlan}
+    undo: |
+      interface {port}
+       switchport trunk native vlan {vlan_before}
+    proof: show interfaces switchport {port}
+    source: remembered
+    verified: false
+  more vlans on trunk:
+    lines: |
+      interface {port}
+       switchport trunk allowed vlan add {vlans}
+    undo: |
+      interface {port}
+       switchport trunk allowed vlan remove {vlans}
+    proof: show interfaces switchport {port}
+    source: remembered
+    verified: false

@@ -138,3 +138,33 @@ changes:
     proof: show ipv6 mld snooping groups
     source: disa
     verified: true
+  port enabled:
+    lines: |
+      interface {port}
+       no shutdown
+    undo: |
+      interface {port}
+       shutdown
+    proof: show interface status
+    source: remembered
+    verified: false
+  access vlan:
+    lines: |
+      interface {port}
+       switchport access vlan {vlan}
+    undo: |
+      interface {port}
+       switchport access vlan {vlan_before}
+    proof: show vlan {vlan}
+    source: remembered
+    verified: false
+  more vlans on trunk:
+    lines: |
+      interface {port}
+       switchport trunk allowed vlan {vlans}
+    undo: |
+      interface {port}
+       no switchport trunk allowed vlan {vlans}
+    proof: show vlan {vlans}
+    source: remembered
+    verified: false

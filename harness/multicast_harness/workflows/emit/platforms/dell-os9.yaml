@@ -140,3 +140,23 @@ changes:
     proof: show storm-control multicast
     source: remembered
     verified: false
+  port enabled:
+    lines: |
+      interface {port}
+       no shutdown
+    undo: |
+      interface {port}
+       shutdown
+    proof: show interfaces status
+    source: remembered
+    verified: false
+  more vlans on trunk:
+    lines: |
+      interface Vlan {vlans}
+       tagged {port}
+    undo: |
+      interface Vlan {vlans}
+       no tagged {port}
+    proof: show vlan id {vlans}
+    source: remembered
+    verified: false

@@ -187,3 +187,23 @@ changes:
     shows: vlan cfg active
     source: runbook
     verified: true
+  port enabled:
+    lines: |
+      interface {port}
+       enable
+    undo: |
+      interface {port}
+       disable
+    proof: show interfaces brief
+    source: remembered
+    verified: false
+  more vlans on trunk:
+    lines: |
+      vlan {vlans}
+       tagged {port}
+    undo: |
+      vlan {vlans}
+       no tagged {port}
+    proof: show vlan {vlans}
+    source: remembered
+    verified: false

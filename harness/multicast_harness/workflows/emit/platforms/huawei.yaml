@@ -165,3 +165,49 @@ changes:
     proof: display igmp-snooping vlan {vlan}
     source: notes
     verified: true
+  port enabled:
+    lines: |
+      interface {port}
+       undo shutdown
+    undo: |
+      interface {port}
+       shutdown
+    proof: display interface {port}
+    source: remembered
+    verified: false
+  access vlan:
+    lines: |
+      interface {port}
+       port default vlan {vlan}
+    undo: |
+      interface {port}
+       port default vlan {vlan_before}
+    proof: display vlan {vlan}
+    source: remembered
+    verified: false
+  native vlan:
+    lines: |
+      interface {port}
+       port trunk pvid vlan {vlan}
+    undo: |
+      interface {port}
+       port trunk pvid vlan {vlan_before}
+    proof: display interface {port}
+    source: remembered
+    verified: false
+  more vlans on trunk:
+    lines: |
+      interface {port}
+       port trunk allow-pass vlan {vlans}
+    undo: |
+      interface {port}
+       undo port trunk allow-pass vlan {vlans}
+    proof: display vlan {vlans}
+    source: remembered
+    verified: false
+  vlan created:
+    lines: vlan {vlan}
+    undo: undo vlan {vlan}
+    proof: display vlan {vlan}
+    source: remembered
+    verified: false

@@ -97,3 +97,31 @@ changes:
     proof: show mld-snooping vlans
     source: remembered
     verified: false
+  port enabled:
+    lines: delete interfaces {port} disable
+    undo: set interfaces {port} disable
+    proof: show interfaces {port} terse
+    source: remembered
+    verified: false
+  access vlan:
+    lines: |
+      delete interfaces {port} unit 0 family ethernet-switching vlan members
+      set interfaces {port} unit 0 family ethernet-switching vlan members {vlan}
+    undo: |
+      delete interfaces {port} unit 0 family ethernet-switching vlan members
+      set interfaces {port} unit 0 family ethernet-switching vlan members {vlan_before}
+    proof: show vlans
+    source: remembered
+    verified: false
+  more vlans on trunk:
+    lines: set interfaces {port} unit 0 family ethernet-switching vlan members {vlans}
+    undo: delete interfaces {port} unit 0 family ethernet-switching vlan members {vlans}
+    proof: show vlans
+    source: remembered
+    verified: false
+  native vlan:
+    lines: set interfaces {port} unit 0 family ethernet-switching native-vlan-id {vlan}
+    undo: set interfaces {port} unit 0 family ethernet-switching native-vlan-id {vlan_before}
+    proof: show ethernet-switching interfaces {port}
+    source: remembered
+    verified: false

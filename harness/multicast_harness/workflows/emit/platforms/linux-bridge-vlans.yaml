@@ -58,3 +58,10 @@ changes:
     watch: the undo command also removes the original VLANs, so add them again afterwards
     source: remembered
     verified: false
+  more vlans on trunk:
+    lines: bridge vlan add dev {port} vid {vlans}
+    undo: bridge vlan del dev {port} vid {vlans}
+    proof: bridge vlan show dev {port}
+    watch: to make the change persistent, add the VLAN to bridge-vids in /etc/network/interfaces
+    source: manual
+    verified: true

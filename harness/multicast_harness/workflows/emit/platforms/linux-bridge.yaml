@@ -7,6 +7,8 @@ versions: [2, 3]
 sources:
   measured: >-
     Tested on Linux 6.18 with iproute2 6.1, in network namespaces
+  vlans: >-
+    Tested on Linux 6.1 with iproute2 6.1, on a bridge with VLAN filtering
 
 changes:
   snooping off:
@@ -125,4 +127,20 @@ changes:
     shows: mtu {mtu}
     watch: repeat the first command for each port; a port with a smaller MTU silently drops larger frames
     source: measured
+    verified: true
+  vlan snooping on:
+    lines: ip link set dev {bridge} type bridge mcast_vlan_snooping 1
+    undo: ip link set dev {bridge} type bridge mcast_vlan_snooping 0
+    keep: post-up ip link set dev $IFACE type bridge mcast_vlan_snooping 1
+    proof: ip -d link show {bridge}
+    shows: mcast_vlan_snooping 1
+    watch: this requires Linux 5.15 or later, and it stops the bridge-wide querier
+    source: vlans
+    verified: true
+  more vlans on trunk:
+    lines: bridge vlan add dev {port} vid {vlans}
+    undo: bridge vlan del dev {port} vid {vlans}
+    proof: bridge vlan show dev {port}
+    watch: to make the change persistent, add the VLAN to bridge-vids in /etc/network/interfaces
+    source: vlans
     verified: true

@@ -144,3 +144,33 @@ changes:
     proof: show ipv6 mld vlan {vlan}
     source: remembered
     verified: false
+  port enabled:
+    lines: |
+      interface {port}
+       enable
+    undo: |
+      interface {port}
+       disable
+    proof: show interfaces brief {port}
+    source: remembered
+    verified: false
+  access vlan:
+    lines: |
+      vlan {vlan}
+       untagged {port}
+    undo: |
+      vlan {vlan_before}
+       untagged {port}
+    proof: show vlans ports {port}
+    source: remembered
+    verified: false
+  more vlans on trunk:
+    lines: |
+      vlan {vlans}
+       tagged {port}
+    undo: |
+      vlan {vlans}
+       no tagged {port}
+    proof: show vlans ports {port}
+    source: remembered
+    verified: false

@@ -1,0 +1,41 @@
+"""The input of ``mcast fix``: a scenario, or configuration files that are imported first."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import click
+
+from multicast_harness.errors import ScenarioError
+from multicast_harness.scenario import source
+from multicast_harness.scenario.loader import SUFFIX
+
+
+@contextmanager
+def scenario_argument(files: tuple[str, ...], vlan: int | None) -> Iterator[str]:
+    """Yield the scenario to fix, as FILE[::VARIANT]. Configurations are imported into a temporary file."""
+    if len(files) == 1 and _is_scenario(files[0]):
+        if vlan is not None:
+            raise click.UsageError("--vlan applies only to configuration files, not to a scenario")
+        yield files[0]
+        return
+    from multicast_harness.cli.configs.importing import _imported_text  # noqa: PLC0415  Scenarios need no parsers.
+
+    with tempfile.TemporaryDirectory(prefix="mcast-fix-") as folder:
+        path = Path(folder, f"imported{SUFFIX}")
+        path.write_text(_imported_text(files, vlan), encoding="utf-8")
+        yield str(path)
+
+
+def _is_scenario(name: str) -> bool:
+    path = Path(name)
+    if name.endswith(SUFFIX) or (name != "-" and not path.is_file()):
+        return True
+    try:
+        tree = source.read(path)
+    except ScenarioError:
+        return path.suffix in {".yaml", ".yml"}
+    return isinstance(tree, source.Mapping) and any(map(tree.get, ("scenario", "expect", "traffic")))
