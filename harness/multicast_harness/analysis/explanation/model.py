@@ -43,6 +43,8 @@ class Hop:
     rule: str = ""
     knew: str = ""
     cause: str = ""
+    label: str = ""
+    """The switch and port as the configuration names them, if the switch has named ports."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

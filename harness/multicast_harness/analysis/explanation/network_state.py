@@ -129,6 +129,17 @@ class NetworkState:
     # --- devices and their links ----------------------------------------------------------------------------
 
     @cached_property
+    def labelled_chassis(self) -> frozenset[str]:
+        """The physical switches that have named ports."""
+        return frozenset(
+            switch.chassis for switch in self.plan.switches if any(port.label for port in switch.ports)
+        )
+
+    def label(self, switch: str, port: str) -> str:
+        """Return the configured name of a port, or its internal name if it has none."""
+        return self.plan.port_label(switch, port)
+
+    @cached_property
     def device_names(self) -> frozenset[str]:
         """The names of all hosts and switches, including the physical devices that they are part of."""
         nodes = (host.node for host in self.plan.hosts if host.node)
@@ -221,6 +232,10 @@ class NetworkState:
                     tree = step.action.text.startswith(SPANNING_TREE_PREFIX)
                     why = f"{'blocked' if tree else 'down'} since {step.when}"
         return why
+
+    def is_down_from_start(self, cable: DirectedLink, at_s: float) -> bool:
+        """Return whether a link is down at ``at_s`` because of its initial state rather than a step."""
+        return self.down(cable, at_s) == self._down_at_start(cable) != ""
 
     def is_standby_link(self, cable: DirectedLink, at_s: float) -> bool:
         """Return whether the link is a standby member of a bond at ``at_s``, regardless of its link state."""

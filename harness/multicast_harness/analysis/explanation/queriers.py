@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
 from multicast_harness.analysis.explanation._filters import explain_filtered_queries
+from multicast_harness.analysis.explanation._port_faults import inactive_vlan_interface
 from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation._shared_querier import explain_untagged_queries
 from multicast_harness.analysis.explanation.network_state import Step
@@ -167,10 +168,15 @@ def _why_inactive(case: TracedDatagram, device: str, config: SnoopingConfig) -> 
     if config.querier_yields_to_router_port and config.static_router_ports:
         port = case.towards(device, config.static_router_ports[0])
         return root_cause(
-            f"the querier on {device} is inactive because port {port} is a static router port",
+            (
+                f"the querier on {device} is inactive because port "
+                f"{case.scene.label(device, port)} is a static router port"
+            ),
             rules.setting(switch, config, "querier_yields_to_router_port"),
         )
     if config.querier_needs_address and config.querier is not None and config.querier.address.is_unspecified:
+        if fault := inactive_vlan_interface(case.scene.plan, device):
+            return root_cause(f"the querier on {device} is inactive because {fault}")
         return root_cause(
             f"the querier on {device} is inactive because it has no IP address to send queries from",
             rules.setting(switch, config, "querier_needs_address"),

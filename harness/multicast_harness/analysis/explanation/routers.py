@@ -137,7 +137,7 @@ def _queries_that_do_not_count(
     if nowhere and config is not None and not config.learn_router_from_zero:
         source = here[-1].source
         yield root_cause(
-            f"all queries on port {port} since {format_time(here[0].at_s)} "
+            f"all queries on port {case.scene.label(switch, port)} since {format_time(here[0].at_s)} "
             f"have had the source address {source}, "
             f"and {switch} does not learn router ports from such queries",
             rules.NO_ROUTER_AT_ZERO[case.protocol],
@@ -151,9 +151,12 @@ def _queries_that_do_not_count(
     device = case.scene.device_with(here[-1].source)
     if device and config is not None and (unsupported := describe_unsupported_queries(case, switch, device)):
         yield root_cause(
-            f"{unsupported}, which {switch} does not support, so port {port} does not become a router port",
+            (
+                f"{unsupported}, which {switch} does not support, so port "
+                f"{case.scene.label(switch, port)} does not become a router port"
+            ),
             rules.UNKNOWN_MESSAGES[case.protocol],
         )
         return
     at, querier = format_time(here[-1].at_s), case.named(here[-1].source)
-    yield f"port {port} has received queries, most recently at {at} from {querier}"
+    yield f"port {case.scene.label(switch, port)} has received queries, most recently at {at} from {querier}"

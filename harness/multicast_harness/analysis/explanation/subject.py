@@ -229,8 +229,8 @@ class TracedDatagram:
 
     def towards(self, switch: str, port: str) -> str:
         """Format a port with its peer: ``p9 (to sw2)``."""
-        peer = self.scene.peer(switch, port)
-        return f"{port} (to {peer})" if peer else port
+        peer, label = self.scene.peer(switch, port), self.scene.label(switch, port)
+        return f"{label} (to {peer})" if peer else label
 
     def since(self, at_s: float) -> str:
         """Format a start time as "since 20.0 s", or as "since the start" if it is not after time 0."""

@@ -98,7 +98,7 @@ def contradiction_notes(found: Explanation) -> Iterator[str]:
 
 def _place(hop: Hop) -> str:
     if hop.kind is HopKind.SWITCH:
-        return f"{hop.device}:{hop.port}"
+        return hop.label or f"{hop.device}:{hop.port}"
     if hop.kind is HopKind.CABLE:
         return "link"
     return hop.device

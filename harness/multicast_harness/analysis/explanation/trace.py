@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from multicast_harness.analysis.explanation._configured_names import with_configured_names, with_port_names
+from multicast_harness.analysis.explanation._port_faults import port_vlans, separating_faults
 from multicast_harness.analysis.explanation._reasons import root_causes, sentences, with_chassis_names
 from multicast_harness.analysis.explanation.bonds import describe_active_interface
 from multicast_harness.analysis.explanation.hosts import receiver_hop, sender_hop
@@ -57,9 +59,9 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
         sender=sender,
         receiver=receiver,
         at_s=due_s,
-        hops=hops,
+        hops=tuple(with_configured_names(scene, hop) for hop in hops),
         delivered=delivered,
-        summary=with_chassis_names(scene, _summary(case, hops, delivered)),
+        summary=with_chassis_names(scene, with_port_names(scene, _summary(case, hops, delivered))),
     )
 
 
@@ -170,13 +172,15 @@ def _cable_hop(case: TracedDatagram, cable: DirectedLink) -> Hop:
                     "silently dropped"
                 )
                 break
+    faults = separating_faults(case) if case.scene.is_down_from_start(cable, case.at_s) else ()
     return Hop(
         kind=HopKind.CABLE,
         device=cable.near.device,
         port=cable.near.port,
         passes=passes,
         why=why,
-        cause=sentences(case.scene, why),
+        because=faults,
+        cause=sentences(case.scene, *(faults or (why,))),
     )
 
 
@@ -186,7 +190,7 @@ def _no_path_hop(case: TracedDatagram) -> Hop:
     here, there = scene.hosts[case.sender].switch, scene.hosts[case.receiver].switch
     why, reasons = (
         f"there is no layer 2 path from {here} to {there}",
-        tuple(_why_unconnected(scene.plan, here, there)),
+        separating_faults(case) or (*_why_unconnected(scene.plan, here, there), *port_vlans(case)),
     )
     cause = sentences(scene, *(reasons or (why,)))
     return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)

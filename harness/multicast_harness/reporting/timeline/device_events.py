@@ -99,8 +99,8 @@ class DeviceLogs:
         return self._scene.device_with(address) or address
 
     def _towards(self, device: str, port: str) -> str:
-        peer = self._scene.peer(device, port)
-        return f"{port} (to {peer})" if peer else port
+        peer, label = self._scene.peer(device, port), self._scene.label(device, port)
+        return f"{label} (to {peer})" if peer else label
 
     def _vlan(self, device: str) -> str:
         switch = self._scene.switches.get(device)
