@@ -8,10 +8,12 @@ from dataclasses import dataclass, replace
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import HarnessError
 from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.types.model import Plan, PlanSwitch
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness.workflows.emit._real_names import bridge_name
 from multicast_harness.workflows.emit.hosts import commands_between
+from multicast_harness.workflows.emit.model import Kind
 from multicast_harness.workflows.emit.network import DeviceCommands
 from multicast_harness.workflows.emit.rollout import (
     IGMP_V3,
@@ -33,6 +35,8 @@ from multicast_harness.workflows.rollout.transition import (
     predict_transitions,
 )
 
+_STATIC_KEYS = frozenset({"ports", "acls", "state", "svi", "forward_firewall"})
+"""The switch settings that no timeline step can change."""
 _MAX_COMPARED = 50
 """Commands are looked up only for this many of the lowest-risk fixes, since users read no further."""
 
@@ -63,7 +67,7 @@ class FixCommands:
         """
         parts = self._parts(fix)
         prepared = self._prepared(parts, fix)
-        found = tuple(predict_transitions(self.variant, fix.plan, prepared, self.by))
+        found = tuple(predict_transitions(self.variant, fix.plan, prepared, self.by)) if _is_live(fix) else ()
         way = least_disruptive(found)
         yield ""
         if not parts:
@@ -86,10 +90,20 @@ class FixCommands:
         newer = igmpv3_commands(parts)
         found = {
             Precaution.VERSION_3: newer if newer and self._works_with_version_3(fix) else None,
-            Precaution.BRIDGES_OFF: disable_bridge_snooping() if _has_bridges(fix.plan) else None,
+            Precaution.BRIDGES_OFF: self._bridges_off(parts, fix),
             Precaution.FAST_ANSWERS: short_response_commands(parts),
         }
         return {precaution: prepared for precaution, prepared in found.items() if prepared is not None}
+
+    def _bridges_off(self, parts: tuple[DeviceCommands, ...], fix: Fix) -> PrecautionCommands | None:
+        """Return the command that disables snooping on the bridges, unless the fix already handles them."""
+        kinds = {step.kind for part in parts for step in part.steps.steps}
+        if not _has_bridges(fix.plan) or kinds & {Kind.VLAN_SNOOPING_ON, Kind.QUERIER_OFF}:
+            return None
+        network = self.variant.scenario.network
+        bridges = (switch for switch in fix.plan.switches if _is_bridge(switch))
+        names = {bridge_name(network, bridge.chassis) for bridge in bridges}
+        return disable_bridge_snooping(names.pop() if len(names) == 1 else "")
 
     def _parts(self, fix: Fix) -> tuple[DeviceCommands, ...]:
         after = apply_changes(self.variant, fix.moves, self.expect)
@@ -123,7 +137,16 @@ def _precaution_lines(
 
 
 def _has_bridges(plan: Plan) -> bool:
-    return any(switch.platform is DataPlane.LINUX_BRIDGE and not switch.is_bond for switch in plan.switches)
+    return any(map(_is_bridge, plan.switches))
+
+
+def _is_bridge(switch: PlanSwitch) -> bool:
+    return switch.platform is DataPlane.LINUX_BRIDGE and not switch.is_bond
+
+
+def _is_live(fix: Fix) -> bool:
+    """Return whether the model can apply a fix to a running network, to predict the loss in the meantime."""
+    return all(_STATIC_KEYS.isdisjoint(place[3:]) for move in fix.moves for place, _ in move.changes)
 
 
 def _with_version_3_queriers(move: CandidateChange) -> CandidateChange:

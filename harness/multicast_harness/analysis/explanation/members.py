@@ -390,10 +390,8 @@ def _why_rejected(case: TracedDatagram, switch: str, port: str, config: Snooping
         )
     if config.no_members_on_router_ports and port in case.tables(switch).router_ports:
         return root_cause(
-
-                f"{switch} does not learn group members on port "
-                f"{case.scene.label(switch, port)} because it is a router port"
-
+            f"{switch} does not learn group members on port "
+            f"{case.scene.label(switch, port)} because it is a router port"
         )
     groups = case.tables(switch).groups
     if config.most_groups and len(groups) >= config.most_groups:

@@ -227,11 +227,9 @@ def _result_lines(plan: Plan, found: SearchResult, took_s: float) -> Iterator[st
         )
         yield f"{plan.name}: found no fix with up to {found.size} changes ({tried}{more})"
         return
-    size = (
-        "found a fix that needs one change"
-        if found.size == 1
-        else f"the smallest fix needs {found.size} changes"
-    )
+    needed = len(found.fixes[0].moves)
+    best = "smallest" if all(len(fix.moves) >= needed for fix in found.fixes) else "safest"
+    size = "found a fix that needs one change" if needed == 1 else f"the {best} fix needs {needed} changes"
     yield f"{plan.name}: {size} ({tried})"
     for number, fix in enumerate(found.fixes[:_MAX_SHOWN], 1):
         yield f"{number}. {' and '.join(move.text for move in fix.moves)}: {_rating(fix)}"

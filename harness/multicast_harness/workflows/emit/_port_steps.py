@@ -89,7 +89,7 @@ def _port_edits(old: Switch, new: Switch) -> Iterator[_Edit]:
             continue
         shown = quote_name(name)
         for key, kind, description, values in (
-            *_forwarding(shown, before, port),
+            *_forwarding(shown, before, port, old),
             *_filters(shown, before, port),
         ):
             line = before.lines.get(key) or before.lines.get("port", "")
@@ -104,7 +104,7 @@ _PortChange = tuple[str, Kind | None, str, Mapping[str, object]]
 """The scenario key, kind, description and template values of a change to one port."""
 
 
-def _forwarding(name: str, old: SwitchPort, new: SwitchPort) -> Iterator[_PortChange]:
+def _forwarding(name: str, old: SwitchPort, new: SwitchPort, switch: Switch) -> Iterator[_PortChange]:
     """Yield the changes to a port's mode and VLANs."""
     added = [vlan for first, last in new.vlans for vlan in range(first, last + 1) if not old.allows(vlan)]
     if (old.mode, new.mode) == ("access", "trunk"):
@@ -115,7 +115,13 @@ def _forwarding(name: str, old: SwitchPort, new: SwitchPort) -> Iterator[_PortCh
         yield "mode", None, f"change {name} from a {old.mode} port to {role}", {}
     elif old.vlan != new.vlan:
         values = {"vlan": new.vlan, "vlan_before": old.vlan}
-        yield "vlan", Kind.ACCESS_VLAN, f"move {name} from VLAN {old.vlan} to VLAN {new.vlan}", values
+        is_private = getattr((switch.vlans or {}).get(old.vlan), "private", None) is not None
+        yield (
+            "vlan",
+            None if is_private else Kind.ACCESS_VLAN,
+            f"move {name} from VLAN {old.vlan} to VLAN {new.vlan}",
+            values,
+        )
     else:
         for vlan in added:
             yield "vlans", Kind.MORE_VLANS, f"allow VLAN {vlan} on {name}", {"vlans": vlan}

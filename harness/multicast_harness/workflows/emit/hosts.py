@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from multicast_harness.scenario.bonds import Bond
 from multicast_harness.scenario.model import Scenario
-from multicast_harness.scenario.network import Network, Nodes
+from multicast_harness.scenario.network import Firewall, Network, Nodes
 from multicast_harness.scenario.tools import CorosyncUse
 from multicast_harness.workflows.emit import data
 from multicast_harness.workflows.emit.model import Kind
@@ -34,7 +34,12 @@ def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[DeviceCommands
         names.extend(device_names(name, nodes.count))
     for section in ("switches", "bridges"):
         for name, switch in getattr(after.network, section).items():
-            if steps := tuple(_of_bond(getattr(before.network, section)[name].bond, switch.bond)):
+            old = getattr(before.network, section)[name]
+            steps = (
+                *_of_bond(old.bond, switch.bond),
+                *_of_firewall(old.forward_firewall, switch.forward_firewall),
+            )
+            if steps:
                 alike.append((steps, list(device_names(name, switch.count))))
     for steps, names in alike:
         if steps:
@@ -44,8 +49,7 @@ def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[DeviceCommands
             where = f"set the address {nodes.address} in the host's network configuration"
             yield _part((name,), data.HOST, (), (where,))
     for name, use in after.traffic.items():
-        old = before.traffic[name]
-        steps = tuple(_of_cluster(old, use))
+        steps = tuple(_of_cluster(before.traffic[name], use))
         if steps:
             yield _part((f"the cluster {name}",), data.COROSYNC, steps)
 
@@ -81,7 +85,7 @@ def _of_nodes(before: Network, after: Network, old: Nodes, new: Nodes) -> Iterat
     if size != size_before:
         values = {**interface, "mtu": str(size), "mtu_before": str(size_before)}
         yield _step(data.HOST, Kind.MTU, values, f"MTU {size}")
-    yield from _of_firewall(old, new)
+    yield from _of_firewall(old.firewall, new.firewall)
 
 
 def _of_bond(old: Bond | None, new: Bond | None) -> Iterator[Step]:
@@ -89,12 +93,12 @@ def _of_bond(old: Bond | None, new: Bond | None) -> Iterator[Step]:
         yield _step(data.HOST, Kind.LACP_RATE, {}, "LACPDUs every second")
 
 
-def _of_firewall(old: Nodes, new: Nodes) -> Iterator[Step]:
+def _of_firewall(old: Firewall | None, new: Firewall | None) -> Iterator[Step]:
     """Yield a step for each inserted firewall rule. Existing rules are not repeated."""
-    if new.firewall is None or old.firewall is None:
+    if new is None or old is None:
         return
-    known = set(old.firewall.iptables or ())
-    for rule in new.firewall.iptables or ():
+    known = set(old.iptables or ())
+    for rule in new.iptables or ():
         if rule not in known and rule.startswith("-I "):
             values = {"rule": rule, "rule_undone": f"-D {rule.removeprefix('-I ')}"}
             yield _step(data.HOST, Kind.FIREWALL, values, "firewall rule")

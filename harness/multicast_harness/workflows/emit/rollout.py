@@ -67,10 +67,10 @@ class PrecautionCommands:
     verified: bool
 
 
-def disable_bridge_snooping() -> PrecautionCommands:
-    """Return the command that disables snooping on a node's bridge."""
+def disable_bridge_snooping(bridge: str = "") -> PrecautionCommands:
+    """Return the command that disables snooping on a node's bridge, with a placeholder if it has no name."""
     (way, *_) = data.required_ways(data.LINUX_BRIDGE, Kind.SNOOPING_OFF)
-    values = template_values(Setting(key="snooping"))
+    values = template_values(Setting(key="snooping"), bridge=bridge)
     return PrecautionCommands(
         lines=(values.fill(way.lines),), undo=(values.fill(way.undo),), verified=way.verified
     )

@@ -92,10 +92,9 @@ def _explicit_settings(layer: SwitchSettings, vlan: int | None) -> Iterator[tupl
         for port in ports:
             yield Setting(key="static_groups", vlan=vlan, port=port, group=str(group)), True
     if layer.storm_control is not None:
-        limits = layer.storm_control or {EVERY_PORT: 0.0}
-        for port, rate in limits.items():
+        for port, rate in (layer.storm_control or {EVERY_PORT: False}).items():
             name = "" if port == EVERY_PORT else port
-            yield Setting(key="storm_control", vlan=vlan, port=name), rate or False
+            yield Setting(key="storm_control", vlan=vlan, port=name), rate
     for key in sorted(layer.model_fields_set - _IGNORED_KEYS - _HANDLED_SEPARATELY):
         value = getattr(layer, key)
         if key in _PORT_LISTS:

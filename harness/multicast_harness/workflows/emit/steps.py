@@ -284,7 +284,7 @@ def _kind(setting: Setting, value: Value) -> Kind | None:
     if setting.key == "unregistered":
         return Kind.UNREGISTERED_FLOODED if value == "flood" else Kind.UNREGISTERED_RESTRICTED
     if setting.key == "storm_control":
-        return Kind.STORM_CONTROL if value else Kind.STORM_CONTROL_OFF
+        return Kind.STORM_CONTROL_OFF if value is False else Kind.STORM_CONTROL
     return _VALUES.get(setting.key)
 
 

@@ -138,7 +138,7 @@ def template_values(
     return TemplateValues(values=found, meaning=meaning)
 
 
-def _numbers(key: str, value: Value, mtu_header: int) -> dict[str, str]:
+def _numbers(key: str, value: Value, mtu_header: int) -> dict[str, str]:  # noqa: PLR0911  one per key
     match key:
         case "querier.version" | "newest_version":
             return {"version": str(value)}
@@ -149,6 +149,8 @@ def _numbers(key: str, value: Value, mtu_header: int) -> dict[str, str]:
             return {"mtu": str(int(value) + mtu_header)}
         case "querier.address":
             return {} if value == ANY_ADDRESS else {"address": str(value)}
+        case "storm_control" if value == 0:  # Zero is the same in every unit.
+            return {"limit": "0"}
         case "trunk":
             return {"vlans": str(value)}
         case _:

@@ -1,17 +1,42 @@
-"""Candidate changes on the hosts' Linux bridges that share one querier state between their VLANs.
+"""Candidate changes on the hosts' Linux bridges: their shared querier state and their FORWARD chain.
 
-All nodes of a cluster are normally configured alike, so each candidate changes all of these bridges.
+All nodes of a cluster are normally configured alike, so each candidate changes all affected bridges.
 """
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 
 from multicast_harness.scenario.network import Network
 from multicast_harness.workflows.fix.model import CandidateChange, Change, Risk
 
+_ACCEPT_BRIDGED = "-I FORWARD -m physdev --physdev-is-bridged -j ACCEPT"
+
 
 def bridge_changes(network: Network) -> Iterator[CandidateChange]:
+    """Yield the candidate changes for the hosts' bridges."""
+    yield from _snooping_changes(network)
+    yield from _forward_changes(network)
+
+
+def _forward_changes(network: Network) -> Iterator[CandidateChange]:
+    """Propose accepting bridged packets where br_netfilter passes them through the FORWARD chain."""
+    changes = tuple(
+        (("network", section, name, "forward_firewall", "iptables"), json.dumps([*rules, _ACCEPT_BRIDGED]))
+        for section, entries in (("switches", network.switches), ("bridges", network.bridges))
+        for name, bridge in entries.items()
+        if bridge.forward_firewall is not None and (rules := bridge.forward_firewall.iptables)
+    )
+    if changes:
+        text = (
+            "accept bridged packets in the FORWARD chain for "
+            f"{', '.join(str(place[2]) for place, _ in changes)}"
+        )
+        yield CandidateChange(text=text, risk=Risk.NONE, changes=changes)
+
+
+def _snooping_changes(network: Network) -> Iterator[CandidateChange]:
     """Propose per-VLAN snooping, disabling the bridges' queriers, and disabling snooping."""
     shared = {
         ("network", section, name): bridge

@@ -16,7 +16,7 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario._switch_ports import DEFAULT_VLAN, SwitchPort
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.network import Link, Network
-from multicast_harness.scenario.source import Mapping, find, to_data
+from multicast_harness.scenario.source import to_data
 from multicast_harness.scenario.switches import Switch
 from multicast_harness.workflows.fix.model import CandidateChange, Change, Place, Risk
 
@@ -160,7 +160,7 @@ def _vlan_changes(
     vlans, name = switch.vlans or {}, place[-1]
     for number in wanted if switch.ports else ():
         if number not in vlans and number != DEFAULT_VLAN:
-            is_mapping = isinstance(find(variant.tree, (*place, "vlans")), Mapping)
+            is_mapping = isinstance(_written(variant, place).get("vlans"), dict)
             change: Change = (
                 ((*place, "vlans", str(number)), "{}")
                 if is_mapping
@@ -182,8 +182,16 @@ def _acl_changes(variant: LoadedVariant, place: Place, switch: Switch) -> Iterat
     for name, entries in switch.acls.items():
         if all(entry.model_fields_set <= {"action", "source", "line"} for entry in entries):
             continue
-        written: Any = to_data(find(variant.tree, (*place, "acls", name)))
+        written = _written(variant, place)["acls"][name]
         for traffic, match, risk in _PERMITS:
             change = ((*place, "acls", name), json.dumps([{"action": "permit", **match}, *written]))
             text = f"permit {traffic} in the ACL {name} on {place[-1]}"
             yield CandidateChange(text=text, risk=risk, changes=(change,))
+
+
+def _written(variant: LoadedVariant, place: Place) -> Any:
+    """Return the entry of a switch as it is written in the scenario, as plain data."""
+    entry: Any = to_data(variant.tree)
+    for key in place:
+        entry = entry[key]
+    return entry

@@ -22,7 +22,7 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.source import Mapping, parse, put
 from multicast_harness.workflows.fix._other_vlans import OtherVlans
-from multicast_harness.workflows.fix.candidates import CandidateChange, Change, candidate_changes
+from multicast_harness.workflows.fix.candidates import CandidateChange, Change, Risk, candidate_changes
 
 MAX_CHANGES = 3
 """The maximum number of changes in a fix. More would amount to a redesign of the network."""
@@ -84,10 +84,16 @@ def find_fixes(
     others = OtherVlans(variant=variant, plan=plan, batch=campaign, apply=apply_changes)
     began_s = time.monotonic()
     result = SearchResult(fixes=(), judged=0, size=0, is_complete=True)
-    while not result.fixes and result.size < MAX_CHANGES:
+    while _needs_more_changes(result):
         result = replace(result, size=result.size + 1)
+        known = [set(fix.moves) for fix in result.fixes]
         sets = sorted(
-            combinations(possible, result.size), key=lambda chosen: sum(move.risk for move in chosen)
+            (
+                chosen
+                for chosen in combinations(possible, result.size)
+                if not any(moves.issubset(chosen) for moves in known)
+            ),
+            key=lambda chosen: sum(move.risk for move in chosen),
         )
         with closing(_evaluate(campaign, variant, sets, expect)) as judgments:
             for number, chosen in enumerate(sets):
@@ -102,9 +108,20 @@ def find_fixes(
                     result = replace(result, rejected=(*result.rejected, fix))
                 else:
                     first_s = result.first_s or time.monotonic() - began_s
-                    result = replace(result, fixes=(*result.fixes, fix), first_s=first_s)
+                    fixes = tuple(sorted((*result.fixes, fix), key=lambda found: found.risk))
+                    result = replace(result, fixes=fixes, first_s=first_s)
                     healed(fix)
     return result
+
+
+def _needs_more_changes(result: SearchResult) -> bool:
+    """Return whether to search larger combinations.
+
+    A rejected combination may become safe with one more change, which is better than a high-risk fix.
+    """
+    if result.size >= MAX_CHANGES:
+        return False
+    return not result.fixes or (bool(result.rejected) and result.fixes[0].risk >= Risk.MUCH)
 
 
 def _checked(fix: Fix, others: OtherVlans) -> Fix:

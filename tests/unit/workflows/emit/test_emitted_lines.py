@@ -51,7 +51,7 @@ DECLARED = {
 SUBNET = IPv4Network("10.0.44.0/24")
 FILLED = {
     *("mtu", "ttl", "mtu_before", "group", "mac", "seconds", "hundredths", "rule", "rule_undone"),
-    *("count", "count_before"),
+    *("count", "count_before", "vlan_before", "number", "mode", "mode_before", "acl", "match", "direction"),
 }
 """What a scenario always has where a line needs it."""
 
@@ -99,6 +99,8 @@ def test_every_way_is_typed_or_clicked_and_each_of_its_places_has_a_value_or_a_w
             "rule_undone",
             "mtu_before",
             "count_before",
+            "vlan_before",
+            "mode_before",
         }
 
 

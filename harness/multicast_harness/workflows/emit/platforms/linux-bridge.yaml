@@ -37,13 +37,23 @@ changes:
     lines: |
       ip link set dev {bridge} type bridge mcast_query_use_ifaddr 1
       ip link set dev {bridge} type bridge mcast_querier 1
-    undo: ip link set dev {bridge} type bridge mcast_querier 0
+    undo: |
+      ip link set dev {bridge} type bridge mcast_querier 0
+      ip link set dev {bridge} type bridge mcast_query_use_ifaddr 0
     keep: |
       post-up echo 1 > /sys/class/net/$IFACE/bridge/multicast_query_use_ifaddr
       post-up echo 1 > /sys/class/net/$IFACE/bridge/multicast_querier
     proof: ip -d link show {bridge}
     shows: mcast_querier 1
     watch: if the bridge has no IPv4 address, it sends queries from 0.0.0.0
+    source: measured
+    verified: true
+  querier off:
+    lines: ip link set dev {bridge} type bridge mcast_querier 0
+    undo: ip link set dev {bridge} type bridge mcast_querier 1
+    keep: post-up echo 0 > /sys/class/net/$IFACE/bridge/multicast_querier
+    proof: ip -d link show {bridge}
+    shows: mcast_querier 0
     source: measured
     verified: true
   querier address:
