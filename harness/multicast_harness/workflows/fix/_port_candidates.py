@@ -69,10 +69,9 @@ def _connected_ports(network: Network) -> set[tuple[str, str]]:
     ends = [router.on for router in network.routers.values()]
     for node in network.nodes.values():
         ends += node.on
-    for entry in (*network.nodes.values(), *network.switches.values(), *network.bridges.values()):
-        ends += entry.bond.on if entry.bond is not None else ()
+        ends += node.bond.on if node.bond is not None else ()
     for name, bridge in (network.switches | network.bridges).items():
-        ends += [f"{name}:{bridge.bond.port or 'bond0'}"] if bridge.bond is not None else ()
+        ends += (*bridge.bond.on, f"{name}:{bridge.bond.port or 'bond0'}") if bridge.bond is not None else ()
     for link in network.links if isinstance(network.links, tuple) else ():
         ends += link.between if isinstance(link, Link) else link
     return {(switch, port) for switch, _, port in (end.partition(":") for end in ends if end)}
