@@ -46,6 +46,7 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
     scenario = variant.scenario
     yield from _without_a_profile(scenario.network)
     yield from _renamed(scenario.network)
+    yield from _access_vlans_of_trunks(scenario.network)
     yield from _surplus_switches(scenario.network, names)
     yield from _inactive_queriers(scenario, names, plan)
     yield from _duplicate_querier_addresses(scenario.network, names, plan)
@@ -92,6 +93,16 @@ def _renamed(network: Network) -> Iterator[PlanWarning]:
     for name, switch in network.switches.items():
         if message := renamed(switch.profile):
             yield ("network", "switches", name, "profile"), message
+
+
+def _access_vlans_of_trunks(network: Network) -> Iterator[PlanWarning]:
+    """Warn about a trunk whose only VLAN setting is one that trunks ignore."""
+    for section, switches in (("switches", network.switches), ("bridges", network.bridges)):
+        for name, switch in switches.items():
+            for label, port in switch.ports.items():
+                if port.mode == "trunk" and port.model_fields_set & {"vlan", "vlans", "native"} == {"vlan"}:
+                    message = '"vlan" has no effect on a trunk; use "vlans" or "native" instead'
+                    yield ("network", section, name, "ports", label, "vlan"), message
 
 
 def _surplus_switches(network: Network, names: Names) -> Iterator[PlanWarning]:

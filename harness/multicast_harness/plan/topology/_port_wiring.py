@@ -101,7 +101,7 @@ class _Wirer:
                         switch=switch, domain=switch, wanted=end.wanted, peer=_owner(peer), loc=end.loc
                     )
                     continue
-                domains = [lane[side] for lane in self._lanes.get(link, ())]
+                domains = [far if side else near for near, far, _ in self._lanes.get(link, ())]
                 if isinstance(peer, HostEnd):
                     domains = [_name(attach_host(link, peer)[0])]
                 number = end.chassis.numbers.get(end.name)

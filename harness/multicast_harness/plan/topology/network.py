@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.resolve.device_names import chassis_of
+from multicast_harness.plan.resolve.device_names import chassis_of, domain_name
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.settings._port_filters import apply_port_filters
 from multicast_harness.plan.settings._shared_querier import apply_shared_queriers, with_shared_state
@@ -104,7 +104,8 @@ def plan_network(
     ``own`` holds the user's custom profiles, keyed by the value that refers to them in the scenario.
     ``model`` is required if :func:`uses_port_model` is true, and ``names`` must then be its names.
     """
-    devices = number_devices(network, names, mistakes)
+    used = None if model is None else {domain_name(chassis.name, vlan) for chassis, vlan in model.used}
+    devices = number_devices(network, names, mistakes, used)
     wiring = _wire(network, names, devices, mistakes, model)
     bonds = tuple(wiring.bonds)
     firewalls, warnings = _firewalls(network, mistakes)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass
-from ipaddress import IPv4Address
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
+from ipaddress import IPv4Address, IPv4Network
+from itertools import chain, islice, takewhile
 
 from multicast_harness.plan.resolve import addresses
 from multicast_harness.plan.resolve.addresses import AddressPlan
@@ -15,6 +16,9 @@ from multicast_harness.plan.topology.routers import list_router_interfaces
 from multicast_harness.plan.topology.vlans import written_address
 from multicast_harness.scenario.network import Network, Nodes, Router
 from multicast_harness.scenario.switches import Switch
+
+_SPARE_ADDRESSES = IPv4Network("198.18.0.0/15")
+"""The range that RFC 2544 reserves for test networks."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -46,13 +50,19 @@ class NumberedDevices:
     routers: tuple[tuple[Device, Router], ...]
 
 
-def number_devices(network: Network, names: Names, mistakes: ErrorCollector) -> NumberedDevices:
-    """Number the devices in file order and validate their addresses."""
+def number_devices(
+    network: Network, names: Names, mistakes: ErrorCollector, used: Collection[str] | None = None
+) -> NumberedDevices:
+    """Number the devices in file order and validate their addresses.
+
+    ``used`` names the broadcast domains that hosts reach, if they were derived from a port-level model.
+    The user does not control how many there are, so they get whichever addresses are free.
+    """
     room = AddressPlan(
         subnet=network.subnet,
         nodes=len(names.nodes) + len(names.interfaces),
         routers=len(names.routers),
-        switches=len(names.domains),
+        switches=len(names.domains) if used is None else 0,
     )
     found = NumberedDevices(
         switches=_switches(network, names, room),
@@ -60,20 +70,53 @@ def number_devices(network: Network, names: Names, mistakes: ErrorCollector) -> 
         routers=_routers(network, room),
     )
     if room.fits:
+        if used is not None:
+            found = _with_free_addresses(found, room, used)
         devices = [device for device, _ in found.nodes]
         devices += [device for device, _ in found.routers]
         devices += [device for device, _ in found.switches]
-        # The VLANs of a switch with named ports may keep the addresses of their own subnets.
-        anywhere = {device.name for device, switch in found.switches if switch.ports and device.vlan}
+        # Derived VLANs may have the addresses of their own subnets.
+        anywhere = {device.name for device, _ in found.switches if used is not None}
         _check_addresses(devices, room, anywhere, mistakes)
     else:
-        each_vlan = " (each VLAN counts as a switch)" if names.vlans else ""
+        each_vlan = " (each VLAN counts as a switch)" if names.vlans and used is None else ""
         mistakes.add(
             ("network", "subnet"),
             f"the subnet {network.subnet} is too small for the number of devices: nodes {room.nodes}, "
             f"routers {room.routers}, switches {room.switches}{each_vlan}",
         )
     return found
+
+
+def _with_free_addresses(found: NumberedDevices, room: AddressPlan, used: Collection[str]) -> NumberedDevices:
+    """Give each switch without an address in the file a free one, outside the subnet if that is full."""
+    automatic = [each.name for each, switch in found.switches if not _has_address(switch, each.vlan)]
+    movable = set(automatic)
+    taken = {
+        each.address
+        for each, _ in (*found.nodes, *found.routers, *found.switches)
+        if each.name not in movable
+    }
+    inside = takewhile(
+        lambda address: address in room.subnet, map(room.switch, range(1, room.subnet.num_addresses))
+    )
+    free = list(islice((each for each in inside if room.usable(each) and each not in taken), len(automatic)))
+    if len(free) < len(automatic):
+        automatic.sort(key=lambda name: name not in used)
+    spare = (
+        address for address in _SPARE_ADDRESSES.hosts() if address not in room.subnet and address not in taken
+    )
+    chosen = dict(zip(automatic, chain(free, spare), strict=False))
+    switches = (
+        (replace(each, address=chosen.get(each.name, each.address)), switch)
+        for each, switch in found.switches
+    )
+    return replace(found, switches=tuple(switches))
+
+
+def _has_address(switch: Switch, vlan: int | None) -> bool:
+    entry = (switch.vlans or {}).get(vlan or 0)
+    return switch.address is not None or (entry is not None and entry.address is not None)
 
 
 def _expanded(name: str, count: int | None) -> tuple[str, ...]:

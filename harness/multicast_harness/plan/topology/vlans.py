@@ -45,7 +45,7 @@ def written_address(
     switch goes to its first VLAN, and the other VLANs get the following addresses. ``planned`` holds the
     VLANs of the plan, and defaults to those in the file.
     """
-    vlans = planned or tuple(switch.vlans or (vlan,))
+    vlans: tuple[int | None, ...] = planned or tuple(switch.vlans or (vlan,))
     entry = (switch.vlans or {}).get(vlan or 0)
     own = None if entry is None else entry.address
     return (own, index) if own is not None else (switch.address, index * len(vlans) + vlans.index(vlan))

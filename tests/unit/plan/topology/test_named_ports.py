@@ -1,10 +1,18 @@
 """Broadcast domains that are derived from named ports, port-channels and VLAN states."""
 
+import re
+
 import pytest
+from multicast_harness.cli import execute
+from multicast_harness.cli.shared.selection import resolve_captures
 from multicast_harness.errors import ScenarioError
 from multicast_harness.net.protocols.dialect import Dialect
+from multicast_harness.plan.live_steps import LiveScenario
+from multicast_harness.plan.serialize.text import describe
 from multicast_harness.plan.topology._separation import find_separating_faults
 from multicast_harness.plan.types.model import ActionKind
+from multicast_harness.reporting.diagram.devices import devices_of
+from multicast_harness.scenario.loader import load
 
 SCENARIO = """\
 scenario: named ports
@@ -181,6 +189,56 @@ def test_a_querier_loses_the_address_of_an_svi_that_is_down(planned, querier, ad
     plan = planned(("{querier: on}", f"{{querier: {querier}, svi: down}}"))
     assert str(plan.switch("alder.40").behaviour[Dialect.IGMP].querier.address) == address
     assert [fault.kind.value for fault in plan.disconnections] == ["svi-down"]
+
+
+def test_vlans_get_free_addresses_and_leave_a_full_subnet_to_those_with_hosts(planned):
+    plan = planned(
+        ("network:", "network:\n  subnet: 10.0.0.0/29"),
+        (N1, N1[:-1] + ", address: 10.0.0.6}"),
+        ("vlans: [40, 50, 60]", "vlans: {50: {}, 60: {address: 10.0.60.1}, 40: {}}"),
+        "{at: 1s, restart_switch: birch.50}, {at: 1s, restart_switch: birch.60}",
+    )
+    assert {switch.name: str(switch.address) for switch in plan.switches} == {
+        "alder.40": "10.0.0.5",
+        "birch.40": "10.0.0.4",
+        "alder.50": "10.0.0.3",
+        "alder.60": "10.0.0.1",
+        "birch.50": "198.18.0.1",
+        "birch.60": "10.0.60.1",
+    }
+
+
+def test_an_access_vlan_on_a_trunk_is_a_warning(planned):
+    [warning] = planned((PO1, PO1 + " vlan: 40,")).warnings
+    assert warning.message.startswith('"vlan" has no effect on a trunk')
+
+
+def test_live_steps_do_not_change_the_planned_vlans(planned, tmp_path):
+    plan = planned("{at: 1s, start_querier: birch.50}")
+    live = LiveScenario(variant=load(tmp_path / "written.scenario.yaml").variants[0], at_rest=True)
+    changed = live.with_steps(["link_down=alder:Gi1"], 5.0, plan).plan()
+    assert changed.switches == plan.switches
+    assert [action.text for action in changed.actions] == ["link alder.40:Gi1 - n1 down"]
+
+
+def test_plans_diagrams_and_captures_use_port_names(planned):
+    plan = planned(("{querier: on}", "{router_ports: Po1}"))
+    text = describe(plan)
+    assert "static router ports: Po1\n" in text
+    assert "alder:Po1 - birch:Po2, VLAN 40" in text
+    assert not re.search(r"\bp\d", text)
+    assert [link.ports for link in devices_of(plan).cables] == [("Po1", "Po2"), ("Gi1", ""), ("Gi7", "")]
+    assert resolve_captures(plan, (("alder", "Gi1"), ("birch", "Gi23"))) == (
+        ("alder.40", "p1"),
+        ("birch.40", "p1"),
+    )
+
+
+def test_a_port_channel_that_does_not_form_is_drawn_and_reported(planned, tmp_path, capsys):
+    plan = planned(("lacp: active", "lacp: passive"))
+    assert [link.notes for link in devices_of(plan).cables if not link.up] == [("inactive",)]
+    execute(["check", str(tmp_path / "written.scenario.yaml")])
+    assert "Po1 of alder and Po2 of birch are both in LACP passive mode" in capsys.readouterr().out
 
 
 def test_settings_and_expectations_accept_port_names(planned):

@@ -1,6 +1,6 @@
-"""The init process for ``real_ports.py``. It builds each network and records which broadcasts arrive.
+"""The init process for ``benchmarks/real_ports.py``. It builds networks and records which broadcasts arrive.
 
-Like the reference guest, whose helpers it uses, it shares no code with the product.
+Like ``guest.py``, whose helpers it uses, it shares no code with the product.
 """
 
 import json
@@ -12,7 +12,7 @@ import traceback
 from contextlib import suppress
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "tests" / "reference"))
+sys.path.insert(0, str(Path(__file__).parent))
 import guest
 
 PORT = 5405
@@ -48,7 +48,7 @@ def measure(case):
     return sorted(pair for pair in pairs if pair[0] != pair[1])
 
 
-if __name__ == "__main__":
+if __name__ == "__main__" and os.getpid() == 1:
     try:
         job = json.loads(Path(sys.argv[1], "job.json").read_text())
         guest.prepare(Path(job["ifupdown2"]))
