@@ -78,7 +78,12 @@ def parse_input_file(found: ParsedInputs, name: str, platform: str) -> None:
 
 def _has_used_lines(configuration: Configuration) -> bool:
     """Return whether any line was used. An output can resemble a configuration without being one."""
-    return configuration.platform is _OUTPUTS or configuration.ledger.counts()[LineStatus.USED] > 0
+    ledger = configuration.ledger
+    # An excerpt may refer to VLANs only by names that it does not define.
+    is_excerpt = configuration.platform.names_vlans and any(
+        clause.text.startswith("protocols ") for line in ledger.lines for clause in ledger.clauses(line)
+    )
+    return configuration.platform is _OUTPUTS or is_excerpt or ledger.counts()[LineStatus.USED] > 0
 
 
 def _parse_remainder(

@@ -11,7 +11,8 @@ from dataclasses import dataclass, replace
 
 from multicast_harness.diagnostics.diagnosis import facts as f
 from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
-from multicast_harness.diagnostics.diagnosis.causes import Cause
+from multicast_harness.diagnostics.diagnosis._port_findings import may_carry_cluster
+from multicast_harness.diagnostics.diagnosis.causes import CAUSES_BY_KEY, Cause
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex, ProbePair
 from multicast_harness.diagnostics.diagnosis.firewalls import drops_cluster_traffic
 from multicast_harness.diagnostics.diagnosis.formatting import describe_fact
@@ -40,6 +41,9 @@ SUBJECTS: dict[type, str] = {
     f.Snooping: "snooping and querier settings",
     f.RouterPorts: "router ports",
     f.TrunkLacks: "VLANs on trunks",
+    f.DescribedPorts: "native VLANs and LAG modes of described links",
+    f.PortProblem: "disabled and filtered ports",
+    f.TaggedBridge: "queriers of bridges with tagged VLANs",
     f.HostFilter: "host firewall rules for IGMP, MLD and corosync multicast",
     f.GroupFlooded: "flooding",
     f.JoinRefused: "failed joins",
@@ -154,7 +158,7 @@ def _has_value(value: object) -> bool:
 
 def _fact_gaps(case: FactIndex, causes: Sequence[Cause]) -> Iterator[Gap]:
     """Yield a gap for each fact that indicates a problem and supports no reported fault."""
-    faults = [cause for cause in causes if cause.kind.fault]
+    faults = [cause for cause in causes if CAUSES_BY_KEY.get(cause.key, cause.kind).fault]
     cited = {fact for cause in faults for evidence in cause.supports for fact in evidence.facts}
     has_cited_event = any(isinstance(fact, f.TotemLogged) for fact in cited)
     for pair in case.pairs:
@@ -194,6 +198,8 @@ class _Symptoms:
             reason = f"the firewall may drop {fact.traffic}"
         elif isinstance(fact, f.TrunkLacks):
             reason = f"{fact.port} does not carry VLAN {', '.join(fact.vlans)}, which has access ports"
+        elif isinstance(fact, f.PortProblem) and fact.restriction is f.PortRestriction.SHUT_DOWN:
+            reason = f"{fact.port} is shut down, but appears to be in use"
         elif _is_abnormal(fact) or self._has_unusual_timers(fact):
             reason = describe_fact(fact)
         else:
@@ -216,6 +222,10 @@ class _Symptoms:
                 subject = "whether every device receives queries"
             case f.TrunkLacks() if not any(map(case.may_be_cluster_vlan, fact.vlans)):
                 subject = "VLANs other than the cluster's"
+            case f.PortProblem() if not may_carry_cluster(case, fact.vlans):
+                subject = "VLANs other than the cluster's"
+            case f.PortProblem(restriction=f.PortRestriction.NOT_SWITCHING):
+                subject = "routed ports and SPAN destinations that are not known to lead to a cluster node"
             case f.KernelSetting() if fact.name not in _EVALUATED_SETTINGS and fact.value:
                 subject = f"the kernel setting {fact.name}"
             case f.Snooping(on=True, membership_s=float(membership_s)) if not self._knows_interval:
@@ -267,4 +277,5 @@ _ALWAYS_ABNORMAL = (
     f.JoinRefused,
     f.TotemLogged,
     f.TableOverflow,
+    f.PortProblem,
 )

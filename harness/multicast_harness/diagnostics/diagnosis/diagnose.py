@@ -3,14 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from multicast_harness.diagnostics.diagnosis._gaps import Gap
 from multicast_harness.diagnostics.diagnosis._review import review
 from multicast_harness.diagnostics.diagnosis.causes import KNOWN_CAUSES, Cause, Evidence, KnownCause
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness.diagnostics.diagnosis.facts import Fact, HostFilter, ProbeFigures
+from multicast_harness.diagnostics.diagnosis.facts import (
+    Fact,
+    HostFilter,
+    NothingHeard,
+    ProbeFigures,
+    TotemSettings,
+    TunnelGroup,
+)
 from multicast_harness.diagnostics.diagnosis.findings import join_names
 from multicast_harness.diagnostics.diagnosis.firewalls import drops_cluster_traffic
+from multicast_harness.diagnostics.diagnosis.host_findings import find_unicast_transport
 from multicast_harness.diagnostics.diagnosis.rules import RULES, Weight
 from multicast_harness.diagnostics.diagnosis.switch_findings import find_snooping_disabled
 
@@ -18,13 +27,34 @@ _NO_FAULT = "no fault found"
 _NO_PROBE_OUTPUT = f"{_NO_FAULT}; add the output of omping to check for multicast loss"
 
 _FLOODS = f"{_NO_FAULT}; snooping is disabled, so multicast is flooded to every port"
+_MULTICAST_ONLY = frozenset(
+    {
+        *("snooping-without-querier", "querier-zero-source", "querier-too-slow", "querier-in-other-vlan"),
+        *("querier-of-other-family", "several-queriers", "reports-not-understood", "host-firewall-igmp"),
+        *("port-filters-igmp", "port-filters-multicast", "bridge-querier-untagged", "bridge-shares-querier"),
+    }
+)
+"""The causes that cannot affect unicast. For a cluster with a unicast transport, they are only notes."""
 
 
 def diagnose(facts: Iterable[Fact]) -> tuple[Cause, ...]:
     """Return the causes with a positive score, best first. Ties keep the order of KINDS."""
     case = FactIndex(facts)
     causes = [cause for kind in KNOWN_CAUSES if (cause := _score_cause(kind, case)) is not None]
+    if _needs_no_multicast(case):
+        causes = [
+            replace(cause, kind=replace(cause.kind, fault=False)) if cause.key in _MULTICAST_ONLY else cause
+            for cause in causes
+        ]
     return tuple(sorted(causes, key=lambda cause: -cause.score))
+
+
+def _needs_no_multicast(case: FactIndex) -> bool:
+    """Return whether the cluster uses unicast, and nothing else in the input depends on multicast."""
+    unicast = find_unicast_transport(case)
+    is_unanimous = unicast is not None and len(unicast.facts) == len(case.all(TotemSettings))
+    uses_multicast = any(isinstance(fact, NothingHeard | TunnelGroup) for fact in case.facts)
+    return is_unanimous and not case.failing and not uses_multicast
 
 
 def _score_cause(kind: KnownCause, case: FactIndex) -> Cause | None:
@@ -96,6 +126,8 @@ def _verdict_without_causes(known: tuple[Fact, ...]) -> str:
     if not known:
         return "nothing was recognised"
     case = FactIndex(known)
+    if _needs_no_multicast(case):
+        return f"{_NO_FAULT}; this cluster does not need multicast"
     if unclear := case.unclear_vlans:
         missing = join_names(absence.vlan for absence in unclear)
         with_querier = join_names(querier.vlan for querier in case.queriers_anywhere)

@@ -193,6 +193,71 @@ class TrunkLacks(_Observation):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class DescribedPort:
+    """A switch port or LAG with its description (``to``), and the line numbers of its settings.
+
+    ``vlans`` is a list such as ``10,20-29``, ``all`` or ``none``. ``untagged`` is empty if every VLAN is
+    tagged. ``lacp`` is active, passive or off for a LAG whose mode is known.
+    """
+
+    port: str
+    to: str
+    vlans: str
+    untagged: str = ""
+    lacp: str = ""
+    is_up: bool = True
+    vlans_line: int = 0
+    untagged_line: int = 0
+    lacp_line: int = 0
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DescribedPorts(_Observation):
+    """The ports of a switch whose descriptions may show what they are connected to."""
+
+    ports: tuple[DescribedPort, ...]
+
+
+class PortRestriction(Enum):
+    """The way in which a setting keeps a port or a VLAN from forwarding."""
+
+    SHUT_DOWN = "shut-down"
+    NOT_SWITCHING = "not-switching"
+    VLAN_INACTIVE = "vlan-inactive"
+    ISOLATED = "isolated"
+    DROPS_IGMP = "drops-igmp"
+    DROPS_MULTICAST = "drops-multicast"
+    MAY_DROP = "may-drop"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PortProblem(_Observation):
+    """A setting that restricts a port or a VLAN. ``detail`` completes a sentence about ``port``.
+
+    ``groups`` lists the multicast prefixes that are affected, and is empty if all traffic is.
+    """
+
+    restriction: PortRestriction
+    port: str
+    vlans: str
+    detail: str
+    to: str = ""
+    groups: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TaggedBridge(_Observation):
+    """A snooping Linux bridge that carries tagged ``vlans`` but has one querier state for all of them.
+
+    ``own`` lists the tagged VLANs in which the host has an address on top of the bridge.
+    """
+
+    vlans: str
+    own: tuple[str, ...]
+    querier: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class InterfaceMtu(_Observation):
     """An interface's MTU in bytes and, if it is a bridge port, the name of the bridge."""
 
@@ -372,7 +437,7 @@ class TotemLogged(_Observation):
 class TotemSettings(_Observation):
     """The multicast-related settings of a cluster. Empty or None means that a setting is not specified.
 
-    ``addresses`` lists the node and network addresses in the configuration.
+    ``addresses`` lists the node and network addresses in the configuration, and ``nodes`` the node names.
     """
 
     transport: str = ""
@@ -381,6 +446,7 @@ class TotemSettings(_Observation):
     port: int | None = None
     mtu: int | None = None
     ttl: int | None = None
+    nodes: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -463,6 +529,9 @@ Fact = (
     | Members
     | RouterPorts
     | TrunkLacks
+    | DescribedPorts
+    | PortProblem
+    | TaggedBridge
     | InterfaceMtu
     | HostFilter
     | HostAddress

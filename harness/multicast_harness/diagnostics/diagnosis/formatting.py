@@ -11,6 +11,8 @@ from multicast_harness.diagnostics.diagnosis.causes import Cause, Evidence
 from multicast_harness.diagnostics.diagnosis.facts import (
     ClusterLink,
     ClusterSeen,
+    DescribedPort,
+    DescribedPorts,
     Fact,
     Family,
     GroupArrived,
@@ -29,12 +31,14 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     PeerSilent,
     Pinged,
     Place,
+    PortProblem,
     ProbeFigures,
     QuerierSeen,
     ReversePathDrops,
     RouterPorts,
     Snooping,
     TableOverflow,
+    TaggedBridge,
     TotemLogged,
     TotemSettings,
     TrunkLacks,
@@ -68,6 +72,12 @@ def describe_fact(fact: Fact) -> str:  # noqa: C901, PLR0911, PLR0912  one case 
             return f"{of}: {', '.join(ports) or 'none'}{_in_vlan(fact.vlan)}"
         case TrunkLacks(port=port, to=to, vlans=vlans):
             return f"{port} ({to}) does not carry VLAN {', '.join(vlans)}, in which this switch has hosts"
+        case DescribedPorts(ports=ports):
+            return f"{len(ports)} {'port has' if len(ports) == 1 else 'ports have'} a description"
+        case PortProblem(port=port, to=to, detail=detail):
+            return f"{port} ({to}) {detail}" if to else f"{port} {detail}"
+        case TaggedBridge(own=own):
+            return f"one querier state for all VLANs, including the host's VLAN {', '.join(own)}"
         case InterfaceMtu(interface=interface, mtu=mtu, bridge=bridge):
             return f"{interface} has an MTU of {mtu}" + (f" and is a port of {bridge}" if bridge else "")
         case HostFilter():
@@ -256,7 +266,7 @@ def _to_json_value(value: object) -> object:
         return value.value
     if isinstance(value, Place):
         return {"file": value.source, "line": value.line, "verified": value.verified}
-    if isinstance(value, Origin):
+    if isinstance(value, Origin | DescribedPort):
         return {field.name: getattr(value, field.name) for field in fields(value)}
     if isinstance(value, tuple):
         return [_to_json_value(item) for item in value]

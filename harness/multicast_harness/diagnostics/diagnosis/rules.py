@@ -11,6 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from enum import IntEnum
 
+from multicast_harness.diagnostics.diagnosis import _port_findings as ports
 from multicast_harness.diagnostics.diagnosis import cluster_findings as clusters
 from multicast_harness.diagnostics.diagnosis import host_findings as hosts
 from multicast_harness.diagnostics.diagnosis import probe_findings as probes
@@ -316,6 +317,32 @@ RULES = (
 
     _rule("trunk-lacks-vlan", W.PROVES, switches.find_vlan_missing_from_trunk,
           "no traffic in that VLAN reaches the other switch"),
+    _rule("trunk-lacks-vlan", W.PROVES, ports.find_links_without_vlan,
+          "the cluster has nodes on both sides of the link"),
+
+    _rule("port-disabled", W.PROVES, ports.find_disabled_ports,
+          "no other port in the input leads to that device"),
+    _rule("vlan-inactive", W.PROVES, ports.find_inactive_vlans,
+          "the ports of an inactive VLAN forward nothing"),
+    _rule("native-vlan-mismatch", W.PROVES, ports.find_native_mismatch,
+          "untagged frames arrive in the native VLAN of the receiving port"),
+    _rule("native-vlan-mismatch", W.SUGGESTS, ports.find_possible_native_mismatch,
+          "this matters if the cluster is in one of these VLANs"),
+    _rule("lag-mode-mismatch", W.PROVES, ports.find_lag_mismatch,
+          "a LAG needs either two static ends, or LACP at both ends with at least one active"),
+    _rule("port-filters-igmp", W.PROVES, ports.find_filtered_igmp,
+          "a snooping switch learns group members from their membership reports"),
+    _rule("port-filters-multicast", W.PROVES, ports.find_filtered_multicast,
+          "the switch drops the cluster's multicast at this port"),
+    _rule("ports-isolated", W.PROVES, ports.find_isolated_ports,
+          "a switch forwards nothing between isolated ports"),
+
+    _rule("bridge-querier-untagged", W.PROVES, ports.find_untagged_bridge_querier,
+          "the bridge stops flooding in all VLANs, but only members in the native VLAN are queried"),
+    _rule("bridge-querier-untagged", W.SUGGESTS, ports.find_possibly_untagged_bridge_querier,
+          "this matters unless another device sends queries in that VLAN"),
+    _rule("bridge-shares-querier", W.PROVES, ports.find_shared_querier_state,
+          "without mcast_vlan_snooping, a query in any VLAN stops the bridge from flooding in all VLANs"),
 
     _rule(_PACKET_LOSS, W.POINTS, probes.find_unicast_loss,
           "snooping does not affect unicast"),

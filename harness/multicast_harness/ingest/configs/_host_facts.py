@@ -14,6 +14,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     InterfaceMtu,
     Place,
     Snooping,
+    TaggedBridge,
     TotemSettings,
     TunnelGroup,
 )
@@ -50,6 +51,7 @@ def host_facts(found: Configuration) -> Iterator[Fact]:
         yield HostAddress(where=device.host, at=at, address=address, interface=interface)
     for bridge in device.bridges.values():
         yield from _snooping(device, bridge, places.of(bridge.name))
+        yield from _tagged(device, bridge, places.of(bridge.name))
     mtus = _mtus(device)
     # The rules compare all ports of a bridge, so they need either every port or none.
     complete = (bridge for bridge in device.bridges.values() if all(port in mtus for port in bridge.ports))
@@ -99,6 +101,26 @@ def _snooping(device: Device, bridge: Bridge, at: Place) -> Iterator[Snooping]:
         )
 
 
+def _tagged(device: Device, bridge: Bridge, at: Place) -> Iterator[TaggedBridge]:
+    """Yield a snooping bridge if the host removes the tags above it and it does not snoop per VLAN."""
+    addressed = {name for name, _ in _addresses(device)}
+    own = [
+        str(link.vlan)
+        for link in device.vlan_ifs.values()
+        if link.over == bridge.name and link.vlan and link.name in addressed
+    ]
+    if own and bridge.kind != OVS and bridge.snooping.is_on and not bridge.settings.get("vlan_snooping"):
+        ports = (device.lags.get(name) or device.ports.get(name) for name in bridge.ports)
+        lists = [port.allowed for port in ports if port is not None and port.allowed]
+        yield TaggedBridge(
+            where=f"{bridge.name} of {device.host}" if device.host else bridge.name,
+            at=at,
+            vlans=",".join(lists) if bridge.vlan_aware and lists and "all" not in lists else "all",
+            own=tuple(own),
+            querier=bool(bridge.querier.is_on),
+        )
+
+
 def _number(settings: Settings, name: str) -> float | None:
     value = settings.get(name)
     return float(value) if isinstance(value, int | float) else None
@@ -139,4 +161,5 @@ def cluster_facts(found: Configuration) -> Iterator[TotemSettings]:
         port=ring.port if ring is not None else None,
         mtu=cluster.netmtu,
         ttl=ring.ttl if ring is not None else None,
+        nodes=tuple(node.name or node.address for node in cluster.nodes),
     )

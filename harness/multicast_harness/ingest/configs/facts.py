@@ -10,8 +10,16 @@ from itertools import islice
 
 from multicast_harness._secrets import redact, redact_lines
 from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
-from multicast_harness.diagnostics.diagnosis.facts import Fact, Family, Place, Snooping, TrunkLacks
+from multicast_harness.diagnostics.diagnosis.facts import (
+    DescribedPorts,
+    Fact,
+    Family,
+    Place,
+    Snooping,
+    TrunkLacks,
+)
 from multicast_harness.ingest.configs._host_facts import cluster_facts, host_facts
+from multicast_harness.ingest.configs._port_facts import UNUSED, port_facts
 from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.base.model import Device, Feature, Port, State
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans as listed
@@ -33,9 +41,8 @@ _SECTION_NAMES = {
     "corosync": "corosync.conf",
     "cman": "cluster.conf",
 }
-_TOPOLOGY = "links, port settings and MLD settings in the configurations (use mcast import and mcast predict)"
+_TOPOLOGY = "cabling, MTUs and MLD settings in the configurations (use mcast import and mcast predict)"
 _CLUSTER_SETTINGS = "corosync timers, votes and encryption"
-_UNUSED = re.compile(r"\b(?:spare|unused|free|not (?:in use|used)|disabled|reserved|parked)", re.IGNORECASE)
 _DISPLAY_COMMAND = re.compile(r"(?:sh(?:ow?)?|dis(?:play)?|term\w*|cat) |$")
 
 
@@ -121,19 +128,46 @@ def _section(found: Configuration, lines: Sequence[Line], *, is_fragment: bool) 
         last=max(used),
         verified=True,
         facts=tuple(
-            replace(fact, at=fact.at and replace(fact.at, line=lines[fact.at.line - 1].number))
-            for fact in (_fragment_facts(found) if is_fragment else facts(found))
+            _renumber(fact, lines) for fact in (_fragment_facts(found) if is_fragment else facts(found))
         ),
     )
 
 
+def _renumber(fact: Fact, lines: Sequence[Line]) -> Fact:
+    """Convert the line numbers of a fact from those of its configuration to those of the whole text."""
+
+    def convert(number: int) -> int:
+        return number and lines[number - 1].number
+
+    if isinstance(fact, DescribedPorts):
+        ports = (
+            replace(
+                port,
+                vlans_line=convert(port.vlans_line),
+                untagged_line=convert(port.untagged_line),
+                lacp_line=convert(port.lacp_line),
+            )
+            for port in fact.ports
+        )
+        fact = replace(fact, ports=tuple(ports))
+    return replace(fact, at=fact.at and replace(fact.at, line=convert(fact.at.line)))
+
+
 def _shut_interfaces(found: Configuration, lines: Sequence[Line]) -> Iterator[Gap]:
-    """Yield the interfaces that are shut down although a description or an address suggests they are used."""
+    """Yield the interfaces that are shut down although they appear to be used and have no port fact."""
     device = found.device
-    ports = (port for port in (*device.ports.values(), *device.lags.values()) if port.is_down)
-    names = [port.name for port in ports if port.description and not _UNUSED.search(port.description)]
+    ports = () if found.platform.profile else (*device.ports.values(), *device.lags.values())
+    names = [
+        port.name
+        for port in ports
+        if port.is_down and port.description and not UNUSED.search(port.description)
+    ]
     names += [
-        name for name, routed in device.routed.items() if routed.is_down and routed.address[:1].isdigit()
+        name
+        for name, routed in device.routed.items()
+        if routed.is_down
+        and routed.address[:1].isdigit()
+        and not ("mode" in routed.lines and routed.description)
     ]
     used = _used(found)
     heads = {line.text.lower().removeprefix("interface "): line for line in reversed(used)}
@@ -166,6 +200,7 @@ def facts(found: Configuration) -> Iterator[Fact]:
         if (snooping := _snooping(found, vlan)).on is not None:
             yield snooping
     yield from _trunks(found)
+    yield from port_facts(found)
 
 
 def _fragment_facts(found: Configuration) -> Iterator[Fact]:

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from multicast_harness.ingest.configs._split import UNNAMED, split
 from multicast_harness.ingest.configs._unmodelled import report_unmodelled
 from multicast_harness.ingest.configs.base._classify import classify
-from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.linux import hosts
@@ -52,6 +52,9 @@ _LIKE_CISCO = re.compile(
     re.MULTILINE,
 )
 """Matches Cisco-style lines that many vendors use. A text with no other evidence is parsed as IOS."""
+_MAX_EXCERPT_LINES = 200
+_CERTAIN = 100
+"""The score of a text that has a conclusive mark of its platform."""
 _TYPED = re.compile(
     r"(?:sh(?:ow?)?|dis(?:play)?|sys(?:tem-view)?|conf(?:igure)?|interface|int|vlan|ip|set|edit|exit|end)"
     r"(?: |$)"
@@ -114,6 +117,26 @@ def _read_lines(lines: Sequence[Line], source: str, platform: str) -> Configurat
     ) or detect_platform(plain)
     if found is None:
         return None
+    best = _read_as(found, lines, source)
+    if not platform and found.profile and len(lines) <= _MAX_EXCERPT_LINES and _unparsed_igmp(best):
+        # Vendors share so much syntax that the marks of an excerpt can favour the wrong one.
+        others = (other for other in PLATFORMS if other.profile and other.match_score(plain))
+        candidates = [
+            _read_as(other, lines, source) for other in others if found.match_score(plain) < _CERTAIN
+        ]
+        exact = [other for other in candidates if not other.ledger.counts()[LineStatus.NOT_UNDERSTOOD]]
+        return max(exact, key=lambda other: other.platform.match_score(plain), default=best)
+    return best
+
+
+def _unparsed_igmp(found: Configuration) -> bool:
+    return any(
+        status is LineStatus.NOT_UNDERSTOOD and not note and "igmp" in line.text
+        for line, status, note in found.ledger
+    )
+
+
+def _read_as(found: Platform, lines: Sequence[Line], source: str) -> Configuration:
     device = Device(platform=found.name, header=found.header, packet=found.packet)
     ledger = LineCoverage(source=source, lines=lines)
     found.read(ledger, device)

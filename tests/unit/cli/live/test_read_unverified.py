@@ -104,7 +104,7 @@ HEALTHY = {
     "further fields": SNOOPING + "Some new feature : Disabled\n",
 }
 UNVERIFIED = {
-    "port shut down": (SWITCH.format("n2 eth0", "shutdown"), 6),
+    "port shut down": (SWITCH.format("n2 eth0", "shutdown"), 8),
     "storm control": (SWITCH.format("n2 eth0", "storm-control multicast level 0.00"), 8),
     "unknown command": (SWITCH.format("n2 eth0", "frobnicate all"), 8),
     "trunk without VLANs": (

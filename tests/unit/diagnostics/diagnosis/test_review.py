@@ -43,6 +43,19 @@ def complaints():
     )
     yield (*extra, *(fact for facts in readings for fact in facts))
     yield extra
+    yield (
+        f.TotemSettings(transport="udp", nodes=("n1",)),
+        f.Snooping(family=f.Family.IGMP, on=True, querier=False, vlan="5", where="east"),
+        f.Snooping(family=f.Family.IGMP, on=True, querier=True, vlan="6", where="east"),
+        f.DescribedPorts(where="east", ports=(f.DescribedPort(port="p2", to="n1", vlans="5-6"),)),
+        f.PortProblem(
+            where="east", restriction=f.PortRestriction.SHUT_DOWN, port="p2", vlans="5-6", detail="is off"
+        ),
+        f.PortProblem(
+            where="east", restriction=f.PortRestriction.VLAN_INACTIVE, port="", vlans="5", detail="is off"
+        ),
+        f.TaggedBridge(vlans="all", own=("5",)),
+    )
 
 
 def test_every_fact_type_is_checked_or_reported():

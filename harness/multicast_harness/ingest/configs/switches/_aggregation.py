@@ -86,7 +86,7 @@ def _multi_chassis(index: SettingIndex) -> None:
             port.mlag = None if setting.is_no else int(match["id"] or match["own"])
             port.lines["mlag"] = setting.line.number
             if setting.text.startswith("vlt-peer-lag"):  # names the peer's LAG, whose number may differ
-                port.mlag = port.mlag and min(port.mlag, int(port.name.split()[-1][:5]))
+                port.mlag = min((*(vlans(port.name.split()[-1]) or ()), port.mlag)) if port.mlag else None
             index.claim(PortFeature.MLAG, setting)
     for port, setting, _ in index.of_ports(_PEER_LINK):
         port.is_peer_link = not setting.is_no
@@ -159,6 +159,5 @@ def _allowed(port: Port) -> tuple[int, ...] | None:
 
 
 def _flag(index: SettingIndex, numbers: set[int | None], reason: str) -> None:
-    for line in index.ledger.lines:
-        if line.number in numbers:
-            index.ledger.mark_not_understood(line, reason)
+    for number in filter(None, numbers):
+        index.ledger.mark_not_understood(index.lines[number], reason)

@@ -52,7 +52,7 @@ _SPEEDS = (
     ("gigabit|ge-|gi ?\\d", 1000),
     ("fastethernet|fe-|fa ?\\d", 100),
 )
-_MULTICAST = IPv4Network("224.0.0.0/4")
+MULTICAST = IPv4Network("224.0.0.0/4")
 _NAME = r'"?(?P<name>[^\s"]+)"?'
 _ACCESS_GROUP = rf"ip access-group {_NAME} (?P<direction>in|out)"
 _PORT_ACL = {
@@ -166,12 +166,14 @@ def _profile(settings: Iterable[Setting]) -> tuple[str, ...] | None:
             case _ if setting.block:
                 return None
     rules = [(action, network) for network in ranges]
-    return _refused([*rules, ("permit" if action == "deny" else "deny", _MULTICAST)]) if ranges else None
+    return (
+        refused_prefixes([*rules, ("permit" if action == "deny" else "deny", MULTICAST)]) if ranges else None
+    )
 
 
-def _refused(rules: Iterable[tuple[str, IPv4Network]]) -> tuple[str, ...]:
+def refused_prefixes(rules: Iterable[tuple[str, IPv4Network]]) -> tuple[str, ...]:
     """Return the multicast prefixes whose first matching rule is a deny."""
-    undecided, refused = [_MULTICAST], []
+    undecided, refused = [MULTICAST], []
     for action, network in rules:
         remaining: list[IPv4Network] = []
         for part in undecided:
@@ -194,9 +196,9 @@ def _group_policies(index: SettingIndex, lists: Mapping[str, AccessList]) -> Non
         is_for_port = match[2] is None or (port.mode == "access" and match[2] == str(port.vlan))
         if acl is None or acl.unsupported or setting.is_no or not is_for_port or names.count(port.name) > 1:
             continue
-        rules = [(entry.action, IPv4Network(entry.source or _MULTICAST)) for entry in acl.in_order()]
+        rules = [(entry.action, IPv4Network(entry.source or MULTICAST)) for entry in acl.in_order()]
         if rules and not port.lag:
-            port.refused_groups = _refused([*rules, ("deny", _MULTICAST)])
+            port.refused_groups = refused_prefixes([*rules, ("deny", MULTICAST)])
             port.lines["refused_groups"] = setting.line.number
             index.claim(PortFeature.IGMP_FILTER, setting)
             index.claim_definition(PortFeature.IGMP_FILTER, acl.settings)
@@ -227,8 +229,7 @@ def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
             names[match["name"]] = setting
     exact = {
         name: with_final_action(index, lists[name])
-        for _, names in applied.values()
-        for name in names
+        for name in {name for _, names in applied.values() for name in names}
         if name in lists
     }
     for (_, key), (owner, names) in sorted(applied.items(), key=lambda item: _is_member(item[1][0])):

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from multicast_harness.ingest.configs.base import _transcribed
 from multicast_harness.ingest.configs.base._line_rules import Impact
 from multicast_harness.ingest.configs.base._transcribed import PortFeature
-from multicast_harness.ingest.configs.base.line_coverage import Clause, LineCoverage
+from multicast_harness.ingest.configs.base.line_coverage import Clause, LineCoverage, vlan_subject
 from multicast_harness.ingest.configs.base.model import Device, Port, RoutedInterface, Vlan
 from multicast_harness.ingest.outputs.base.text import Line
 
@@ -48,10 +48,13 @@ class SettingIndex:
     def __init__(self, device: Device, ledger: LineCoverage) -> None:
         self.device = device
         self.ledger = ledger
+        self.lines = {line.number: line for line in ledger.lines}
         self.settings = [setting for line in ledger.lines for setting in self._settings(line)]
         self._ports = {**device.ports, **device.lags}
         self._routed = {routed.subject: routed for routed in device.routed.values()}
-        self._of_ports = [setting for setting in self.settings if setting.subject in self._ports]
+        self._by_text: dict[str, list[tuple[int, Setting]]] = {}
+        for position, setting in enumerate(self.settings):
+            self._by_text.setdefault(setting.text, []).append((position, setting))
         self._claimed: set[Setting] = set()
         self._definitions: set[Setting] = set()
 
@@ -71,27 +74,30 @@ class SettingIndex:
             for subject in subjects:
                 yield Setting(line=line, clause=clause, subject=subject, text=text, is_no=bool(negation))
 
-    def find(self, pattern: str) -> Iterator[tuple[Setting, re.Match[str]]]:
-        """Yield the settings whose whole text matches a pattern."""
-        return _matching(self.settings, pattern)
+    def find(self, pattern: str) -> list[tuple[Setting, re.Match[str]]]:
+        """Return the settings whose whole text matches a pattern. Most texts repeat for many ports."""
+        matches = filter(None, map(re.compile(pattern).fullmatch, self._by_text))
+        found = sorted((*entry, match) for match in matches for entry in self._by_text[match.string])
+        return [(setting, match) for _, setting, match in found]
 
     def of_ports(self, pattern: str) -> Iterator[tuple[Port, Setting, re.Match[str]]]:
         """Yield the matching settings of ports and LAGs."""
-        for setting, match in _matching(self._of_ports, pattern):
-            yield self._ports[setting.subject], setting, match
+        for setting, match in self.find(pattern):
+            if setting.subject in self._ports:
+                yield self._ports[setting.subject], setting, match
 
     def of_routed(self, pattern: str) -> Iterator[tuple[RoutedInterface, Setting, re.Match[str]]]:
         """Yield the matching settings of layer 3 interfaces."""
-        for setting, match in _matching((s for s in self.settings if s.subject in self._routed), pattern):
-            yield self._routed[setting.subject], setting, match
+        for setting, match in self.find(pattern):
+            if setting.subject in self._routed:
+                yield self._routed[setting.subject], setting, match
 
     def of_vlans(self, pattern: str) -> Iterator[tuple[Vlan, Setting, re.Match[str]]]:
         """Yield the matching settings of declared VLANs and of their IP interfaces."""
-        for setting, match in _matching((s for s in self.settings if s.subject[:5] == "vlan "), pattern):
-            if vlan := self.device.vlans.get(
-                int(setting.subject[5:]) if setting.subject[5:].isdecimal() else 0
-            ):
-                yield vlan, setting, match
+        vlans = {vlan_subject(number): vlan for number, vlan in self.device.vlans.items()}
+        for setting, match in self.find(pattern):
+            if setting.subject in vlans:
+                yield vlans[setting.subject], setting, match
 
     def claim(self, feature: PortFeature, *settings: Setting) -> None:
         """Record that the device model holds the whole meaning of these settings."""
@@ -118,8 +124,3 @@ class SettingIndex:
         lines = {setting.line for setting in claimed}
         others = (setting for setting in self.settings if setting.line in lines and setting not in claimed)
         return lines - {setting.line for setting in others}
-
-
-def _matching(settings: Iterable[Setting], pattern: str) -> Iterator[tuple[Setting, re.Match[str]]]:
-    fullmatch = re.compile(pattern).fullmatch
-    return ((setting, match) for setting in settings if (match := fullmatch(setting.text)) is not None)

@@ -42,7 +42,7 @@ def _rule(words: Sequence[str]) -> Sequence[str]:
 
 
 def _passes(rules: Sequence[Sequence[str]], protocol: str) -> bool:
-    for action, *words in rules:
+    for action, *words in filter(None, rules):
         if action == "deny" and words and (words[0] == "host" or is_address(words[0].partition("/")[0])):
             return False  # a standard list drops all traffic of this source
         if not words or words[0] not in _PROTOCOLS[protocol] | {_ANY}:

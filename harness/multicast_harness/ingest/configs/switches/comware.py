@@ -252,7 +252,7 @@ _SHARED = (
     r"sysname |return$|# ?(?:HPE|H3C|HP)? ?Comware Software|interface (?:Bridge-Aggregation|Vlan-interface)"
 )
 _LINES = (
-    r"port (?:link-type|link-mode|link-aggregation group|trunk permit vlan) |igmp-snooping"
+    r"port (?:link-type|link-mode|link-aggregation group|trunk permit vlan) |igmp-snooping(?! ?[{;])"
     r"|\[[~*]?[\w.-]{1,60}-(?:vlan\d|\w*Ethernet\d)"
 )
 _OTHERS = r"snmp-agent$|user-interface |local-user \w+(?: |$)|header (?:motd|login|shell) |undo "
@@ -290,7 +290,10 @@ PLATFORMS = (
         read=_read,
         marks=(
             _VRP_MARKS,
-            r"port link-type |undo portswitch|igmp-snooping|\[[~*]?[\w.-]{1,60}-(?:vlan\d|\w*Ethernet\d)",
+            (
+                r"port link-type |undo portswitch|igmp-snooping(?! ?[{;])"
+                r"|\[[~*]?[\w.-]{1,60}-(?:vlan\d|\w*Ethernet\d)"
+            ),
             _OTHERS,
         ),
     ),

@@ -248,7 +248,10 @@ PLATFORMS = (
         marks=(
             r"! Version [89]\.\d+\(|.{1,40}\(conf-if-(?:te|gi|fo|tf|hu|po|vl|range)-.{1,20}\)#",
             r"(?:un)?tagged (?:TenGig|Gig|forty|hundred|twenty|Port-ch)|portmode hybrid$|channel-member ",
-            r"interface (?:ManagementEth|fortyGigE|TenGigabitEthernet \d)|protocol lldp$|stack-unit \d",
+            (
+                r"interface (?:ManagementEth|fortyGigE|TenGigabitEthernet \d)|protocol lldp$|stack-unit \d"
+                r"|(?-i:interface Vlan \d+$)"
+            ),
         ),
     ),
     Platform(

@@ -289,7 +289,7 @@ def parse_allowed_vlans(device: Device, port: Port, which: Sequence[str]) -> boo
 def remove_from_lag(device: Device, port: Port) -> None:
     """Make a member an individual port again. It keeps the mode that it had in the LAG."""
     if (group := device.lags.get(port.lag)) is not None:
-        group.members.remove(port.name)
+        group.members[:] = [name for name in group.members if name != port.name]
         port.lag, port.mode = "", group.mode
 
 

@@ -85,7 +85,10 @@ _TOPS = r"(?:interfaces|protocols|vlans|system|routing-instances|routing-options
 _CONCLUSIVE_MARKS = r"## Last (?:commit|changed): |(?:set )?version \d\d\.\d+[RSXFBID]"
 _OTHERS = (
     rf"(?:set|delete|deactivate) {_TOPS} (?![^\n]{{0,300}}')|\[edit\b.{{0,200}}\]",  # VyOS has quotes
-    r"family (?:ethernet-switching|inet)(?: \{|;)|unit \d+ \{|igmp-snooping \{|vlan all;|host-name \S+;",
+    (
+        r"(?:protocols|vlans) \{$|"
+        r"family (?:ethernet-switching|inet)(?: \{|;)|unit \d+ \{|igmp-snooping \{|vlan all;|host-name \S+;"
+    ),
 )
 _OLDER = (
     r"port-mode (?:trunk|access);|l3-interface vlan\.|ethernet-switching-options \{"

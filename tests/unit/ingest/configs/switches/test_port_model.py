@@ -426,6 +426,7 @@ def test_the_same_access_list_on_every_platform(platform):
         "permit ip object-group SERVERS any",
         "deny ip any any time-range NIGHT",
         "deny",
+        "10",
     ],
 )
 def test_one_inexact_entry_leaves_the_whole_list_out(entry):
