@@ -131,9 +131,9 @@ class NetworkState:
     @cached_property
     def labelled_chassis(self) -> frozenset[str]:
         """The physical switches that have named ports."""
-        return frozenset(
-            switch.chassis for switch in self.plan.switches if any(port.label for port in switch.ports)
-        )
+        faults = (fault for fault in self.plan.disconnections if fault.port)
+        named = (switch.chassis for switch in self.plan.switches if any(port.label for port in switch.ports))
+        return frozenset((*named, *(name for fault in faults for name in (fault.chassis, fault.peer))))
 
     def label(self, switch: str, port: str) -> str:
         """Return the configured name of a port, or its internal name if it has none."""
@@ -233,10 +233,6 @@ class NetworkState:
                     why = f"{'blocked' if tree else 'down'} since {step.when}"
         return why
 
-    def is_down_from_start(self, cable: DirectedLink, at_s: float) -> bool:
-        """Return whether a link is down at ``at_s`` because of its initial state rather than a step."""
-        return self.down(cable, at_s) == self._down_at_start(cable) != ""
-
     def is_standby_link(self, cable: DirectedLink, at_s: float) -> bool:
         """Return whether the link is a standby member of a bond at ``at_s``, regardless of its link state."""
         link = self._link_of.get(cable.near)
@@ -247,9 +243,18 @@ class NetworkState:
         if link is not None:
             if link.blocked and not link.up:
                 return "blocked by spanning tree since the start"
-            return "" if link.up else "down since the start"
+            return "" if link.up else self._inactive(cable, "down since the start")
         host = self.hosts.get(cable.near.device) or self.hosts[cable.far.device]
-        return "" if host.up else "unplugged since the start"
+        return "" if host.up else self._inactive(cable, "unplugged since the start")
+
+    def _inactive(self, cable: DirectedLink, default: str) -> str:
+        """Describe a link that starts inactive, with the port setting that causes it if there is one."""
+        ends = {cable.near.device, cable.far.device}
+        devices = ends | {self.switches[name].chassis for name in ends if name in self.switches}
+        for fault in self.plan.disconnections:
+            if fault.peer in devices and (fault.domain in ends or fault.peer in self.hosts):
+                return f"inactive since the start: {fault}"
+        return default
 
     def impairments(self, end: End, at_s: float) -> tuple[tuple[Impairment, ...], Step | None]:
         """Return the egress impairments of a link end and the step that set them (None for initial ones)."""

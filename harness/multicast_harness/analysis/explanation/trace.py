@@ -172,15 +172,13 @@ def _cable_hop(case: TracedDatagram, cable: DirectedLink) -> Hop:
                     "silently dropped"
                 )
                 break
-    faults = separating_faults(case) if case.scene.is_down_from_start(cable, case.at_s) else ()
     return Hop(
         kind=HopKind.CABLE,
         device=cable.near.device,
         port=cable.near.port,
         passes=passes,
         why=why,
-        because=faults,
-        cause=sentences(case.scene, *(faults or (why,))),
+        cause=sentences(case.scene, why),
     )
 
 
@@ -188,11 +186,9 @@ def _no_path_hop(case: TracedDatagram) -> Hop:
     """Return the hop for hosts in unconnected networks, which may be two VLANs of one physical network."""
     scene = case.scene
     here, there = scene.hosts[case.sender].switch, scene.hosts[case.receiver].switch
-    why, reasons = (
-        f"there is no layer 2 path from {here} to {there}",
-        separating_faults(case) or (*_why_unconnected(scene.plan, here, there), *port_vlans(case)),
-    )
-    cause = sentences(scene, *(reasons or (why,)))
+    why, faults = f"there is no layer 2 path from {here} to {there}", separating_faults(case)
+    reasons = faults or (*_why_unconnected(scene.plan, here, there), *port_vlans(case))
+    cause = sentences(scene, *(faults[:2] or reasons or (why,)))
     return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)
 
 

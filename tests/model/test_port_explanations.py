@@ -1,0 +1,43 @@
+"""Explanations use the configured names of ports and VLANs, and cite the setting at fault."""
+
+import re
+from pathlib import Path
+
+import pytest
+from multicast_harness.analysis.explanation import lines
+from multicast_harness.analysis.verdicts.judge import judge
+from multicast_harness.engine.runner.predict import predict
+from multicast_harness.plan.build import build_all
+
+SCENARIOS = Path(__file__).parents[2] / "scenarios"
+
+
+def first_failure(name):
+    """Evaluate a scenario's fault against the expectations of its fix."""
+    fault, *others = build_all(SCENARIOS / f"{name}.scenario.yaml")
+    fix = next(plan for plan in others if plan.role == "fix")
+    verdicts = judge(fault, predict(fault).records, fix.expectations)
+    return next(verdict for verdict in verdicts if verdict.explanation is not None)
+
+
+@pytest.mark.parametrize(
+    ("name", "named"),
+    [
+        ("switch-ports/shut-port", "Gi1/0/3"),
+        ("switch-ports/lacp-mode-mismatch", "Po1"),
+        ("vlans/native-vlan-mismatch", "Gi1/0/48"),
+        ("vlans/suspended-vlan", "VLAN 40"),
+        ("vlans/tag-mismatch", "A3"),
+    ],
+)
+def test_the_cause_names_the_port_or_vlan_and_its_line(name, named):
+    verdict = first_failure(name)
+    assert named in verdict.cause
+    assert re.search(r"\.(?:yaml|cfg):\d+", verdict.cause)
+    assert not re.findall(r"\bp\d+\b|\b(?:alder|birch|sw1)\.\d+", "\n".join(lines(verdict.explanation)))
+
+
+def test_a_silent_querier_is_traced_to_its_vlan_interface():
+    assert re.search(
+        r"interface of VLAN 40 on alder is down.*yaml:\d+", first_failure("vlans/svi-down").cause
+    )
