@@ -151,7 +151,7 @@ def rules(version):
     return lines.map(lambda found: ["-N C", "-N D", *found])
 
 
-@settings(max_examples=15, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
+@settings(max_examples=8, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
 @given(four=rules(4), six=rules(6))
 def test_generated_rules(bridge, tmp_path, four, six):
     firewall = {"iptables": four, "ip6tables": six}

@@ -220,6 +220,15 @@ CASES = {
     "forward-rule-not-understood": FilterCase(
         network=_bridge("iptables: -A FORWARD -m u32 --u32 0=1 -j DROP"), assumption="cannot be evaluated"
     ),
+    "forward-rule-for-tcp-flags": FilterCase(
+        network=_bridge("iptables: -A FORWARD -p tcp --syn -j TCPMSS --clamp-mss-to-pmtu")
+    ),
+    "forward-rule-with-negation": FilterCase(
+        network=_bridge("iptables: '-A FORWARD ! -i docker0 -p udp -j DROP'"),
+        multicast="b>c c>b",
+        unicast="b>c c>b",
+        cause=("-A FORWARD ! -i docker0 -p udp -j DROP",),
+    ),
     "tagged-frames-bypass-forward": FilterCase(
         network=_tagged_uplink("off"), multicast="a>b b>a", unicast="a>b b>a"
     ),

@@ -1,6 +1,7 @@
 """ACLs, protected ports, private VLANs, bridge firewalls and blocking storm control in the model."""
 
 import pytest
+from multicast_harness.analysis.explanation.trace import explain
 from multicast_harness.engine.runner import plan_file
 from multicast_harness.errors import ScenarioError
 
@@ -41,6 +42,17 @@ def test_individually_simulated_datagrams_are_filtered_alike(tmp_path, name):
     plan = plan_of(tmp_path, scenario_text(case) + delayed)
     assert lost_pairs(plan, "multicast") == set(case.multicast.split())
     assert lost_pairs(plan, "unicast") == set(case.unicast.split())
+
+
+@pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.cause and case.multicast])
+def test_the_cause_names_the_filter(tmp_path, name):
+    case = CASES[name]
+    plan = plan_of(tmp_path, scenario_text(case))
+    history = history_of(plan)
+    for stream in plan.streams[:1]:
+        for pair in getattr(case, stream.cast.value).split():
+            summary = explain(history, stream, *pair.split(">"), 19.0).summary
+            assert all(phrase in summary for phrase in case.cause), (pair, summary)
 
 
 def test_filters_survive_the_plan_file(tmp_path):

@@ -26,7 +26,7 @@ def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
         source, target = (hosts[name].unicast_for(stream.group) for name in (case.sender, case.receiver))
     else:
         source, target = ip_address(case.source), stream.group
-    source_port = stream.source_port or EPHEMERAL_PORT
+    source_port = _source_port(case)
     packet = udp_packet(source, target, stream.port, stream.hops, (case.packet,), source_port=source_port)
     traffic = _Traffic(case, packet, case.enters_at or case.sender, f"the datagrams from {case.sender}")
     why = traffic.received(came_in) or traffic.sent(came_in.port, End(device=came_in.device, port=port))
@@ -34,6 +34,18 @@ def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
         return None
     cause = root_causes(case.scene, [why])
     return Hop(kind=HopKind.SWITCH, device=came_in.device, port=port, passes=False, why=str(why), cause=cause)
+
+
+def _source_port(case: TracedDatagram) -> int:
+    """Return the datagram's UDP source port. With multicast, corosync sends from the port below its own."""
+    stream = case.stream
+    tool = next((tool for tool in case.scene.plan.tools if tool.name == stream.name), None)
+    if tool is not None:
+        from multicast_harness.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  rarely needed
+
+        if isinstance(tool, PlanCorosync):
+            return stream.port - 1 if tool.transport.needs_multicast else stream.port
+    return stream.source_port or EPHEMERAL_PORT
 
 
 def explain_filtered_reports(
@@ -100,8 +112,9 @@ class _Traffic:
         limits = () if config is None or not self._packet.destination.is_multicast else config.storm_control
         if not any(limit.port == end.port and not limit.rate_per_s for limit in limits):
             return ""
+        place = describe_port(self._case, end.device, end.port, "storm_control")
         return root_cause(
-            f"storm control on {self._port(end.device, end.port, 'storm_control')} of {end.device} has a "
+            f"storm control on {place} of {end.device} has a "
             f"limit of 0 and drops all incoming multicast, including {self._subject}"
         )
 
@@ -112,14 +125,15 @@ class _Traffic:
         return ""
 
     def _describe(self, switch: str, item: SwitchFilter, rule: FilterRule, ingress: str, egress: str) -> str:
-        subject = self._subject
-        entry = f'the entry "{rule.text}" ({rule.line})' if rule.text else "its implicit deny"
+        subject, last = self._subject, next((known.line for known in reversed(item.rules) if known.line), "")
+        after = f" (after the entry at {last})" if last else ""
+        entry = f'the entry "{rule.text}" ({rule.line})' if rule.text else f"its implicit deny{after}"
         match item.kind:
             case FilterKind.ACL_IN:
-                place = self._port(switch, ingress, "acl_in")
+                place = describe_port(self._case, switch, ingress, "acl_in")
                 return f"the inbound ACL {item.name} on {place} of {switch} drops {subject} by {entry}"
             case FilterKind.ACL_OUT:
-                place = self._port(switch, egress, "acl_out")
+                place = describe_port(self._case, switch, egress, "acl_out")
                 return f"the outbound ACL {item.name} on {place} of {switch} drops {subject} by {entry}"
             case FilterKind.SVI_IN | FilterKind.SVI_OUT:
                 direction = "inbound" if item.kind is FilterKind.SVI_IN else "outbound"
@@ -128,10 +142,13 @@ class _Traffic:
                     f"{subject} by {entry}"
                 )
             case FilterKind.PROTECTED:
-                first, second = (self._port(switch, port, "protected") for port in (ingress, egress))
-                return f"{switch} drops {subject} because {first} and {second} are both protected ports"
+                first, second = (
+                    describe_port(self._case, switch, port, "protected") for port in (ingress, egress)
+                )
+                why = f"{switch} drops {subject} because {first} and {second} are both protected ports"
+                return f"{why} ({item.line})" if item.line else why
             case FilterKind.PRIVATE_VLAN:
-                place = self._port(switch, egress, "vlan", "vlans")
+                place = describe_port(self._case, switch, egress, "vlan", "vlans")
                 return (
                     f"{switch} drops {subject} because {self._sender} is in private VLAN {item.name}, which "
                     f"does not reach {place}; the private VLAN is defined at {item.line}"
@@ -144,12 +161,13 @@ class _Traffic:
             case _:
                 assert_never(item.kind)
 
-    def _port(self, switch: str, name: str, *keys: str) -> str:
-        """Format a port with its peer and the line of the first of these settings that has one."""
-        port = next(port for port in self._case.scene.switches[switch].ports if port.name == name)
-        lines = dict(port.lines)
-        line = next((lines[key] for key in keys if key in lines), port.line)
-        place = f"port {self._case.towards(switch, name)}"
-        if not line:
-            return place
-        return f"{place[:-1]}, {line})" if place.endswith(")") else f"{place} ({line})"
+
+def describe_port(case: TracedDatagram, switch: str, name: str, *keys: str) -> str:
+    """Format a port with its peer and the line of the first of these settings that has one."""
+    port = next(port for port in case.scene.switches[switch].ports if port.name == name)
+    lines = dict(port.lines)
+    line = next((lines[key] for key in keys if key in lines), port.line)
+    place = f"port {case.towards(switch, name)}"
+    if not line:
+        return place
+    return f"{place[:-1]}, {line})" if place.endswith(")") else f"{place} ({line})"

@@ -143,7 +143,7 @@ class _Firewall:
             self._chains[path] = replies = ()
             self._assume("is too large to evaluate, and is assumed to accept all bridged packets")
         for text in new.skipped:
-            self._assume(f'has a rule that cannot be evaluated and is ignored: "{redact(text)}"')
+            self._assume(f'has a rule that cannot be evaluated and is ignored: "{_quote(text)}"')
         if new.guessed:
             self._assume("matches on bridge port names, and unnamed ports are assumed not to match")
         if replies != self._chains[path]:
@@ -155,7 +155,7 @@ class _Firewall:
         for version, hook in product((4, 6), BRIDGED_HOOKS):
             for base, chains in self._ruleset.base_chains(version, hook):
                 rules = tuple(
-                    FilterRule(conditions=rule.conditions, drops=rule.drops, text=redact(rule.text))
+                    FilterRule(conditions=rule.conditions, drops=rule.drops, text=_quote(rule.text))
                     for rule in flattener.flatten(version, base, chains)
                 )
                 found += [(hook, rules)] if rules else []
@@ -166,6 +166,11 @@ class _Firewall:
             self._assumed.add(predicate)
             reason = f"the firewall of {self._bridge} {predicate}"
             self._errors.assume(self._loc, AssumptionKind.NOT_MODELLED, reason, line=self._line)
+
+
+def _quote(rule: str) -> str:
+    """Remove secrets from a rule. Its exclamation marks are negations, not the start of a comment."""
+    return " ! ".join(map(redact, rule.replace("'!'", "!").split(" ! ")))
 
 
 def _interface_name(bridge: str, ruleset: Ruleset) -> str:

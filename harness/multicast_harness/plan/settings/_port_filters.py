@@ -64,4 +64,7 @@ def _protected_ports(
             'protected ports are not supported on a real Open vSwitch; add "emulated: on" to the switch',
         )
     names = tuple(port.name for port in ports)
-    yield SwitchFilter(kind=FilterKind.PROTECTED, ingress=names, egress=names)
+    line = (
+        "" if any(port.line or port.lines for port in ports) else errors.scenario_line((*entry.loc, "ports"))
+    )
+    yield SwitchFilter(kind=FilterKind.PROTECTED, ingress=names, egress=names, line=line)

@@ -43,6 +43,8 @@ _TYPED_ADDRESSES = {
     Field.DESTINATION_KIND: Field.DESTINATION,
     Field.LINK_TYPE: Field.DESTINATION,
 }
+_TCP_OPTIONS = re.compile(r" --(?:tcp-flags|tcp-option|syn)\b")
+"""Options that the parser skips, so that a rule's conditions do not include them."""
 _PHYSDEV = re.compile(r"(! )?--physdev-(?:is-(?:bridged|in|out)|(in|out) '?([^\s']+))")
 
 
@@ -184,10 +186,11 @@ class Flattener:
         if False in tokens:
             return []
         modifies = rule.action in (Action.UNKNOWN, Action.SET_MARK, Action.NO_TRACKING)
-        if is_known and None not in tokens and not modifies:
+        if is_known and None not in tokens and not modifies and not _TCP_OPTIONS.search(rule.text):
             return matching
-        # Docker and libvirt translate the addresses of their own subnets, which are on other bridges.
-        if not (self._translates and all(Field.SOURCE in part for part in matching)):
+        # Scenarios send no TCP, and Docker translates only its own subnets, which are on other bridges.
+        is_tcp = all(part[Field.PROTOCOL] == _exactly((_TCP,)) for part in matching)
+        if not is_tcp and not (self._translates and all(Field.SOURCE in part for part in matching)):
             self.skipped[rule.text] = None
         return []
 
