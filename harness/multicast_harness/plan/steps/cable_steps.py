@@ -172,6 +172,13 @@ class LinkSteps:
         the link in the named VLAN (sw1.20).
         """
         written = tuple(dict.fromkeys(names))
+        if shared := next(filter(self._aggregates.is_shared, written), None):
+            self._mistakes.add(
+                loc,
+                f"{shared} is a member of a port-channel that several hosts or bridges share, so a step "
+                "cannot change it alone; specify the port-channel instead",
+            )
+            return ()
         names = tuple(map(self._planned_name, written))
         bonds = (name for bond in self._network.bonds for name in (bond.device.name, bond.device.chassis))
         devices = (*self._names.switches, *self._names.domains, *self._names.hosts, *bonds)

@@ -95,16 +95,21 @@ class Aggregates:
 
     def member(self, name: str) -> Member | None:
         """Look up a member link by a name such as ``n1:eno2``. Return None if no aggregate has it."""
-        return self._members.get(name)
+        return next(iter(self._members.get(name, ())), None)
+
+    def is_shared(self, name: str) -> bool:
+        """Return whether a member link belongs to several aggregates, one for each VLAN interface on it."""
+        return len(self._members.get(name, ())) > 1
 
     @cached_property
-    def _members(self) -> dict[str, Member]:
-        members = (
-            Member(aggregate=aggregate, cable=interface)
-            for aggregate in self._found.values()
-            for interface in aggregate.written.interfaces
-        )
-        return {name: member for member in members for name in member.names}
+    def _members(self) -> dict[str, list[Member]]:
+        found: dict[str, list[Member]] = {}
+        for aggregate in self._found.values():
+            for interface in aggregate.written.interfaces:
+                member = Member(aggregate=aggregate, cable=interface)
+                for name in dict.fromkeys(member.names):
+                    found.setdefault(name, []).append(member)
+        return found
 
     def share(self, end: End, cable: str) -> OneCable | None:
         """Return the share of the frames leaving ``end`` that a member link carries.
