@@ -32,6 +32,7 @@ nav:
       - docs/reference/clusters.md
       - docs/reference/assumptions.md
       - docs/reference/platforms.md
+      - docs/reference/switch-configurations.md
       - docs/reference/formats.md
       - docs/reference/python-api.md
       - docs/reference/requirements.md

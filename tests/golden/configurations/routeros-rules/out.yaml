@@ -53,6 +53,7 @@ device:
     mode: access
     vlan: 44
     mtu: 9000
+    acl_in: switch-rules-ether1
     to: pve1 eno1
   - port: ether24
     mode: trunk
@@ -74,6 +75,13 @@ device:
     mode: lacp
     port_mode: trunk
     allowed: '44'
+  acls:
+    switch-rules-ether1:
+    - action: deny
+      destination: 239.0.0.0/8
+      line: 36
+    - action: permit
+      line: 36
   bridges:
   - bridge: bridge
     ports: ether1, bond1, ether24

@@ -85,5 +85,8 @@ def _resolve_trunk(device: Device, port: Port) -> None:
         port.native = DEFAULT_VLAN
     if port.native and port.allowed != "all" and device.platform in _NATIVE_IS_ALLOWED:
         port.allowed = format_ranges((*(vlans(port.allowed) or ()), port.native))
+    if device.platform == "fastpath" and (untagged := vlans(str(port.settings.get("untagged_vlans", "")))):
+        # Such a VLAN leaves the port untagged, but untagged frames arrive in another VLAN.
+        port.allowed = format_ranges(set(vlans(port.allowed) or ()) - set(untagged)) or "none"
     if port.is_tagged_only or port.settings.get("native_tagged"):
         port.native = None

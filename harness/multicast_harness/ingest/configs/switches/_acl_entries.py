@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv4Network
 from itertools import product
@@ -28,6 +28,7 @@ _HEAD = re.compile(
 )
 _NUMBERED = re.compile(r"access-list (?P<name>\d{1,3}|1[3-9]\d\d|2[0-6]\d\d)(?: (?P<entry>.*))?")
 _ENTRY = re.compile(r"(?:rule ?|seq(?:uence)? )?(?:(?P<sequence>\d{1,10})(?: |$))?(?P<rest>.*)")
+_PRIORITY = re.compile(r" ace-priority (\d+)")
 _NO_ENTRY = re.compile(r"(?:remark|comment|description|statistics|counters)\b")
 _LOGGING = frozenset({"log", "log-input", "logging", "count", "counting"})
 _PROTOCOLS = {
@@ -58,11 +59,12 @@ _MAX_PROTOCOL = 255
 _SEQUENCE_STEP = 10
 _MAX_ENTRIES = 2000
 _FINAL_ACTION = {
-    **dict.fromkeys((*CISCO_LIKE, "procurve", "aos-cx", "fastiron", "netiron"), "deny"),
+    **dict.fromkeys((*CISCO_LIKE, "procurve", "aos-cx", "fastiron", "netiron", "fastpath"), "deny"),
     **dict.fromkeys((*COMWARE, "huawei"), "permit"),
 }
 """The action for packets that match no entry. On other platforms, a list must end with a catch-all entry."""
-_WILDCARD_MASKS = frozenset({*_FINAL_ACTION, "cisco-sg"}) - {"aos-cx"}
+_WILDCARD_MASKS = frozenset({*_FINAL_ACTION, "cisco-sg", "dell-n"}) - {"aos-cx"}
+_NEUTRAL_PROPERTIES = frozenset({("new-dst-ports", ""), ("mac-protocol", "ip")})
 _JUNOS_TERM = r"firewall family ethernet-switching filter (\S+) (?:term (\S+) (from|then) (\S+) ?(.*)|.*)"
 _JUNOS_FIELDS = {
     **dict.fromkeys(("protocol", "ip-protocol"), "protocol"),
@@ -141,6 +143,8 @@ def read_access_lists(index: SettingIndex) -> dict[str, AccessList]:
 
 
 def _add_entry(platform: str, found: AccessList, setting: Setting, text: str) -> None:
+    if priority := _PRIORITY.search(text):
+        text = f"{priority[1]} {text.replace(priority[0], '')}"
     match = _ENTRY.fullmatch(text)
     if match is None or _NO_ENTRY.match(match["rest"]):
         return
@@ -171,7 +175,12 @@ def _entry(words: deque[str], platform: str) -> list[AclEntry]:
     fields = {"action": [action], "protocol": [_protocol(words.popleft())]}
     for side in ("source", "destination"):
         fields[side] = [_address(words, platform)]
-        if fields["protocol"][0] in {"tcp", "udp"} and words and words[0] in _COMPARISONS:
+        if fields["protocol"][0] not in {"tcp", "udp"}:
+            continue
+        if platform == "cisco-sg":  # every address is followed by a port, a range or "any"
+            if (ports := words.popleft()) != "any":
+                fields[f"{side}_ports"] = _port_range(ports)
+        elif words and words[0] in _COMPARISONS:
             fields[f"{side}_ports"] = _ports(words)
     return _combine(fields)
 
@@ -244,6 +253,11 @@ def _ports(words: deque[str]) -> list[str]:
     return _format_spans(spans)
 
 
+def _port_range(text: str) -> list[str]:
+    low, _, high = (text, "", "") if text in _SERVICES else text.partition("-")
+    return _format_spans([(_port(low), _port(high or low))])
+
+
 def _format_spans(spans: Iterable[tuple[int, int]]) -> list[str]:
     """Format port ranges. Port 0 is reserved, and no host sends from it or to it."""
     valid = ((max(low, 1), high) for low, high in spans if max(low, 1) <= high)
@@ -255,6 +269,25 @@ def _port(word: str) -> int:
     if not 0 <= number <= _MAX_PORT:
         raise ValueError(word)
     return number
+
+
+def switch_rule(values: Mapping[str, str]) -> AclEntry | None:
+    """Convert a RouterOS switch rule, which drops packets if its list of new ports is empty."""
+    fields = {"action": ["deny" if "new-dst-ports" in values else "permit"]}
+    try:
+        for key, value in values.items():
+            side = "source" if key.startswith("src") else "destination"
+            if key in {"src-address", "dst-address"}:
+                fields[side] = [_prefix(value)]
+            elif key in {"src-port", "dst-port"} and values.get("protocol") in {"tcp", "udp"}:
+                fields[f"{side}_ports"] = _port_range(value)
+            elif key == "protocol":
+                fields[key] = [_protocol(value)]
+            elif key not in {"switch", "comment"} and (key, value) not in _NEUTRAL_PROPERTIES:
+                return None
+    except (ValueError, KeyError):
+        return None
+    return next(iter(_combine(fields)), None)
 
 
 def _junos_filters(index: SettingIndex) -> dict[str, AccessList]:
@@ -282,8 +315,7 @@ def _junos_term(statements: Sequence[re.Match[str]]) -> list[AclEntry]:
         if match[3] == "from":
             name = _JUNOS_FIELDS[keyword]
             if name.endswith("_ports"):
-                low, _, high = (value, "", "") if value in _SERVICES else value.partition("-")
-                values = _format_spans([(_port(low), _port(high or low))])
+                values = _port_range(value)
             else:
                 values = [_protocol(value) if name == "protocol" else _prefix(value)]
             fields.setdefault(name, []).extend(values)

@@ -12,7 +12,6 @@ from multicast_harness.ingest.configs.base._transcribed import PortFeature
 from multicast_harness.ingest.configs.base.model import AclEntry, Device, Port, RoutedInterface, StormLimit
 from multicast_harness.ingest.configs.switches._acl_entries import (
     AccessList,
-    read_access_lists,
     with_final_action,
 )
 from multicast_harness.ingest.configs.switches._setting_index import (
@@ -73,11 +72,10 @@ _REPLACES_ACL = frozenset({*CISCO_LIKE, "procurve", "aos-cx"})
 """Platforms on which applying a list replaces the previous one instead of adding to it."""
 
 
-def read_filters(index: SettingIndex) -> None:
+def read_filters(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
     """Fill in the port speeds, the storm control limits, the IGMP filters and the access lists."""
     _speeds(index)
     _storm_control(index)
-    lists = read_access_lists(index)
     if index.device.platform == "cisco-ios":
         _igmp_profiles(index)
     _group_policies(index, lists)

@@ -6,8 +6,10 @@ from multicast_harness.ingest.configs.base._transcribed import PortFeature
 from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.base.model import Device, Port, RoutedInterface
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
+from multicast_harness.ingest.configs.switches._acl_entries import read_access_lists
 from multicast_harness.ingest.configs.switches._aggregation import read_aggregation
 from multicast_harness.ingest.configs.switches._isolation import read_isolation
+from multicast_harness.ingest.configs.switches._partial_features import read_partial_features
 from multicast_harness.ingest.configs.switches._port_filters import read_filters
 from multicast_harness.ingest.configs.switches._setting_index import CISCO_LIKE, Setting, SettingIndex
 from multicast_harness.ingest.configs.switches._source_lines import record_source_lines
@@ -24,7 +26,9 @@ def complete_port_model(device: Device, ledger: LineCoverage) -> SettingIndex:
     _default_shutdown(index)
     read_aggregation(index)
     read_isolation(index)
-    read_filters(index)
+    lists = read_access_lists(index)
+    read_filters(index, lists)
+    read_partial_features(index, lists)
     for port in (*device.ports.values(), *device.lags.values()) if device.platform == "cisco-ios" else ():
         if port.mode == "default" and port.allowed:
             port.settings["negotiated_mode"] = True
@@ -73,7 +77,7 @@ def _vlan_database(index: SettingIndex) -> None:
 
 
 def _default_shutdown(index: SettingIndex) -> None:
-    """Mark the interfaces that are down because they lack ``no shutdown``.
+    """Mark the interfaces that are down because they lack ``no shutdown`` or ``enable``.
 
     These platforms print that line for every enabled interface. A text in which no comparable interface has
     it was abridged or written by hand, so its interfaces are taken to be up.
@@ -82,6 +86,8 @@ def _default_shutdown(index: SettingIndex) -> None:
     groups: list[list[Port] | list[RoutedInterface]] = []
     if device.platform == "aos-cx":
         groups = [list(device.ports.values()), list(device.lags.values())]
+    elif device.platform == "netiron":
+        groups = [[port for port in device.ports.values() if not port.lag]]
     elif device.platform == "cisco-nxos":
         groups = [[svi for svi in device.routed.values() if svi.name.lower().startswith("vlan")]]
     for group in groups:

@@ -384,6 +384,15 @@ ACLS = {
         " rule 5 deny udp source 10.0.0.0 0.0.0.255 destination 239.1.1.1 0"
         f" destination-port range 5404 5405\n#\ninterface {GI1}\n packet-filter name A inbound"
     ),
+    "cisco-sg": (
+        "ip access-list extended A\npermit ip any any ace-priority 60\ndeny igmp any any ace-priority 20\n"
+        "deny udp 10.0.0.0 0.0.0.255 any 239.1.1.1 0.0.0.0 5404-5405 ace-priority 40\nexit\n"
+        "interface gigabitethernet1\n service-acl input A"
+    ),
+    "fastpath": (
+        "ip access-list A\ndeny igmp any any\ndeny udp 10.0.0.0 0.0.0.255 host 239.1.1.1 range 5404 5405\n"
+        "permit every\nexit\ninterface 0/1\nip access-group A in 1"
+    ),
     "junos-els": "".join(
         f"set firewall family ethernet-switching filter A term {term}\n"
         for term in (
@@ -439,6 +448,51 @@ def test_an_access_list_that_a_policy_also_uses_remains_an_assumption():
     policy = "policy-map P\n class C\nclass-map C\n match access-group 7\n"
     parsed = Parsed(f"access-list 7 permit any\n{policy}{IOS} ip access-group 7 in\n service-policy input P")
     assert "access-list 7 permit any" in parsed.ignored
+
+
+@pytest.mark.parametrize(
+    ("platform", "text"),
+    [
+        (
+            "cisco-ios",
+            (
+                "access-list 100 permit igmp any any\nvlan access-map M 20\n action forward\n"
+                "vlan access-map M 10\n"
+                f" match ip address 100\n action drop\n{IOS}vlan filter M vlan-list 40"
+            ),
+        ),
+        (
+            "aos-cx",
+            (
+                "access-list ip A\n 1 deny igmp any any\n 2 permit any any any\ninterface 1/1/1\n"
+                " vlan access 40\n"
+                "vlan 40\n apply access-list ip A in"
+            ),
+        ),
+        (
+            "routeros",
+            (
+                "/interface bridge\nadd name=br\n/interface bridge port\nadd bridge=br interface=ether1\n"
+                "/interface ethernet switch rule\n"
+                'add new-dst-ports="" ports=ether1 protocol=igmp switch=switch1'
+            ),
+        ),
+    ],
+)
+def test_a_filter_that_may_drop_more_is_applied_but_remains_an_assumption(platform, text):
+    parsed = Parsed(text, platform)
+    (port,) = parsed.ports.values()
+    assert parsed.device.acls[port.acl_in] == (
+        AclEntry(action="deny", protocol="igmp"),
+        AclEntry(action="permit"),
+    )
+    assert parsed.source(port, "acl_in") == parsed.text[-1] in parsed.ignored
+
+
+@pytest.mark.parametrize(("enabled", "is_down"), [("dot1x system-auth-control\n", True), ("", False)])
+def test_a_port_that_is_never_authorised_is_down(enabled, is_down):
+    parsed = Parsed(f"{enabled}interface 0/1\ndot1x port-control force-unauthorized", "fastpath")
+    assert parsed.ports["0/1"].is_down is is_down
 
 
 def test_access_lists_of_an_svi():
