@@ -62,6 +62,7 @@ DERIVED = {
 PER_PORT = {
     "native_tagged": "tagging of the native VLAN is not modelled",
     "negotiated_mode": "the port has trunk settings but no mode, and trunk negotiation is not modelled",
+    "separate_bridge": "the switch has several bridges, but they are modelled as one",
     "untagged_vlans": "several untagged VLANs on one port are not modelled",
 }
 """Port settings that result from several used lines together. A draft reports them for the ports it uses."""

@@ -81,6 +81,9 @@ device:
     lag: bond-up
   - port: ether5
     mode: default
+    separate_bridge: enabled
+  - port: ether6
+    mode: routed
   lags:
   - lag: bond-up
     members: sfp-sfpplus1, sfp-sfpplus2

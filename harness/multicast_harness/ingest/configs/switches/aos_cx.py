@@ -189,9 +189,9 @@ def _of_vlans(device: Device, port: Port, child: Statement) -> bool:
             device.named.add(numbers[0])
             if tag:
                 port.settings["native_tagged"] = True
-        case ("vlan", "trunk", "allowed", *which) if which and not child.is_no:
+        case ("vlan", "trunk", "allowed", *which) if which:
             port.mode = "trunk"
-            earlier = ("add",) if port.allowed and which != ["all"] else ()
+            earlier = ("remove",) if child.is_no else ("add",) if port.allowed and which != ["all"] else ()
             return interfaces.parse_allowed_vlans(device, port, (*earlier, *which))
         case _:
             return interfaces.parse_port_command(device, port, child)

@@ -222,6 +222,9 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
             interfaces.add_to_lag(device, port, f"Port-channel {number}", "lacp")
         case ("vlt-peer-lag" | "vlt-port-channel", *_) if not child.is_no:
             port.settings["multi_chassis"] = True
+        case ("switchport", "trunk", "allowed", "vlan", which) if device.platform == "dell-os10":
+            port.allowed = port.allowed or "none"  # each command adds to the list or removes from it
+            return interfaces.parse_allowed_vlans(device, port, ("remove" if child.is_no else "add", which))
         case ("port-channel-protocol", *_) | ("portmode", "hybrid") | ("ip", "address"):
             pass
         case _:

@@ -68,6 +68,7 @@ def _read(ledger: LineCoverage, device: Device) -> None:
     _unseen_bridges(device, found)
     _bridge_ports(device, found)
     _vlans(device, found, ledger)
+    _restrict_bridge_ports(device, found)
     _groups(device, found)
     _routed(device, found)
     apply_bridge_settings(device, found)
@@ -166,6 +167,27 @@ def _bridge_ports(device: Device, found: Tables) -> None:
     for port in (*device.ports.values(), *device.lags.values()):
         if port.name not in in_bridges:
             port.mode = "routed"
+
+
+def _restrict_bridge_ports(device: Device, found: Tables) -> None:
+    """Apply the settings that override the VLANs of a bridge port."""
+    disabled = {row.get("name") for row in found.rows.get("interface bridge", ()) if row.is_off}
+    largest = max(device.bridges.values(), key=lambda bridge: len(bridge.ports), default=None)
+    active = {name for bridge in device.bridges.values() for name in bridge.ports}
+    lists = {row.get("name") for row in found.of("interface list")}
+    for row in found.rows.get("interface bridge port", ()):
+        name, bridge = row.get("interface"), device.bridges.get(row.get("bridge"))
+        is_off = row.is_off or row.get("bridge") in disabled
+        if not name or name in lists or (is_off and name in active):
+            continue
+        port = device.lags.get(name) or device.port(name)
+        if is_off:
+            port.mode = port.mode if port.lag else "routed"
+            port.description = port.description or row.get("comment")
+        elif port.mode == "trunk" and row.get("frame-types") == "admit-only-untagged-and-priority-tagged":
+            port.mode, port.vlan, port.native, port.allowed = "access", port.native, None, ""
+        if bridge is not None and bridge is not largest and not is_off:
+            port.settings["separate_bridge"] = True
 
 
 def _members(found: Tables) -> Iterator[tuple[Row, str]]:

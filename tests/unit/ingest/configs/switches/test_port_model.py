@@ -136,6 +136,35 @@ def test_later_commands_override_earlier_ones():
     assert Parsed(f"{IOS} channel-group 1 mode on\n no channel-group\n").ports[GI1].vlan == 40
 
 
+@pytest.mark.parametrize(
+    ("platform", "command"),
+    [("aos-cx", "vlan trunk allowed"), ("dell-os10", "switchport trunk allowed vlan")],
+)
+def test_vlan_lists_that_accumulate(platform, command):
+    name = "1/1/1" if platform == "aos-cx" else "ethernet1/1/1"
+    text = f"interface {name}\n {command} 5-6\n {command} 7\n no {command} 6"
+    assert Parsed(text, platform).device.ports[name].allowed == "5,7"
+
+
+@pytest.mark.parametrize(
+    ("bridge", "port", "expected"),
+    [
+        ("", "", ("trunk", "1,40")),
+        ("disabled=yes", "", ("routed", "")),
+        ("", "disabled=yes", ("routed", "")),
+        ("", "frame-types=admit-only-untagged-and-priority-tagged", ("access", "")),
+    ],
+)
+def test_routeros_settings_that_take_a_port_out_of_a_vlan(bridge, port, expected):
+    text = (
+        f"/interface bridge\nadd name=br vlan-filtering=yes {bridge}\n/interface bridge port\n"
+        f"add bridge=br interface=ether1 {port}\n/interface bridge vlan\n"
+        f"add bridge=br tagged=ether1 vlan-ids=40"
+    )
+    found = Parsed(text, "routeros").ports["ether1"]
+    assert (found.mode, found.allowed) == expected
+
+
 def test_adding_a_vlan_to_an_unrestricted_trunk_changes_nothing():
     assert (
         Parsed(f"{IOS} switchport mode trunk\n switchport trunk allowed vlan add 5").ports[GI1].allowed
