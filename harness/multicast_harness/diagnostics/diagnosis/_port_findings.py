@@ -13,6 +13,7 @@ from functools import lru_cache
 from ipaddress import IPv4Network
 from itertools import combinations
 
+from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
 from multicast_harness.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.diagnostics.diagnosis.facts import (
@@ -240,6 +241,18 @@ def find_links_without_vlan(case: FactIndex) -> RuleFinding | None:
                     fact for fact in case.all(TrunkLacks) if (fact.where, fact.port) == (name, ports[0].port)
                 ]
     return make_finding(join_names(texts), facts)
+
+
+def misplaced_nodes(case: FactIndex) -> Iterator[Gap]:
+    """Yield the ports of nodes that have no described port in the cluster's VLAN."""
+    if not case.vlans or _is_working(case):
+        return
+    cabling = _Cabling(case)
+    for node in (node for node, ports in cabling.node_ports.items() if not ports):
+        for switch in cabling.switches.values():
+            for port in (port for port in switch.ports if _mentions(port.to, node)):
+                reason = f"{port.port} leads to {node}, but is not in VLAN {join_names(sorted(case.vlans))}"
+                yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=_cite(switch, port, port.vlans_line).at)
 
 
 def _native_mismatches(case: FactIndex, *, is_certain: bool) -> RuleFinding | None:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 
 from multicast_harness.diagnostics.diagnosis import facts as f
 from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
-from multicast_harness.diagnostics.diagnosis._port_findings import may_carry_cluster
+from multicast_harness.diagnostics.diagnosis._port_findings import may_carry_cluster, misplaced_nodes
 from multicast_harness.diagnostics.diagnosis.causes import CAUSES_BY_KEY, Cause
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex, ProbePair
 from multicast_harness.diagnostics.diagnosis.firewalls import drops_cluster_traffic
@@ -99,6 +99,7 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
     """Review a diagnosis. ``gaps`` are those that the parsers found."""
     case = FactIndex(facts)
     found = [*(_resolve(case, gap) for gap in gaps), *_fact_gaps(case, causes), *_open_subjects(case)]
+    found += misplaced_nodes(case)
     return Review(
         checked=tuple(dict.fromkeys(SUBJECTS[type(fact)] for fact in case.facts if type(fact) in SUBJECTS)),
         not_checked=tuple(dict.fromkeys(gap.reason for gap in found if gap.kind is GapKind.NOT_CHECKED)),

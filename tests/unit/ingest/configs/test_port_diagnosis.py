@@ -126,6 +126,7 @@ def test_a_harmless_setting_is_no_fault(change):
         ),
         f"{NODE}storm-control multicast level pps 50",
         f"{NODE}switchport protected",
+        f"{NODE}switchport access vlan 10\ninterface Vlan44\n ip address 10.44.0.9 255.255.255.0",
         ACL.format("deny udp host 10.44.0.2 any"),
         ACL.format("deny ip any 10.44.0.0 0.0.0.255"),
         PROFILE.format("239.1.1.1"),
