@@ -403,7 +403,7 @@ def _why_rejected(case: TracedDatagram, switch: str, port: str, config: Snooping
     of_port = sum(port in ports for ports in groups.values())
     if config.most_groups_per_port and of_port >= config.most_groups_per_port:
         return root_cause(
-            f"port {case.scene.label(switch, port)} on {switch} has reached its limit of "
+            f"port {port} on {switch} has reached its limit of "
             f"{count(config.most_groups_per_port, 'group')}, so it cannot join {case.group}",
             rules.setting(planned, config, "most_groups_per_port"),
         )
@@ -440,8 +440,7 @@ def _no_report_yet(case: TracedDatagram, switch: str) -> Iterator[str]:
             line = case.last_router_line(near.device, near.port)
             if line is not None and line.present and line.at_s > 0:
                 at = format_time(line.at_s)
-                port = case.scene.label(near.device, near.port)
-                late = f"port {port} on {near.device} did not become a router port until {at}"
+                late = f"port {near.port} on {near.device} did not become a router port until {at}"
                 opened.append((line.at_s, root_cause(f"{late}{in_brackets(line.cause)}", statement=late)))
     joined = case.last_step(case.receiver, ActionKind.JOIN, ActionKind.RESTART_NODE)
     if joined is not None:

@@ -231,8 +231,7 @@ class _PortRules:
                 cited = self._setting("unregistered", "flood_until")
                 return f"{no_members} and floods unregistered groups", self._unregistered(), cited
             case ForwardingRule.UNREGISTERED_TO_ROUTERS:
-                label = self._case.scene.label
-                routers = names(tuple(label(self._switch, port) for port in self._tables.router_ports))
+                routers = names(self._tables.router_ports)
                 why = f"{no_members} and forwards unregistered groups only to router ports ({routers})"
                 return why, self._why_not_egress(), self._setting("unregistered")
             case _:

@@ -81,8 +81,10 @@ def ports_of_switches(
 ) -> dict[str, tuple[Port, ...]]:
     """Return the connected ports of each switch, sorted by number."""
     plugs = _plugs(hosts, links)
-    for link in (link for bond in bonds for link in bond.links):
-        plug = _Plug(port=link.b[1], peer=link.a, kind=PeerKind.NODE, mtu=link.b_mtu, up=link.up)
+    for bond, link in ((bond, link) for bond in bonds for link in bond.links):
+        # The first reports are withheld from nodes, but a bridge behind a bond has to learn from them.
+        kind = PeerKind.NODE if bond.stem is None else PeerKind.SWITCH
+        plug = _Plug(port=link.b[1], peer=link.a, kind=kind, mtu=link.b_mtu, up=link.up)
         plugs.setdefault(link.b[0], []).append(plug)
     for stem in (bond.stem for bond in bonds if bond.stem is not None):
         plug = _Plug(port=stem.a[1], peer=stem.b, kind=PeerKind.SWITCH, mtu=stem.mtu, up=True)
