@@ -35,6 +35,14 @@ TABLE = {
     "bridge-per-vlan-own-querier": _row((), QUERIER, layout="per-vlan"),
 }
 
+_LATE_JOIN = "the guests join after the bridge's initial flooding, so their IGMPv2 reports never leave it"
+QUIRKS = {
+    45: "different bridges query from 0.0.0.0, and the timing of their start decides the election",
+    98: _LATE_JOIN,
+    164: _LATE_JOIN,
+}
+"""The seeds in which the reference differs from the model for a reason in docs/internals/kernel-quirks.md."""
+
 _LAYOUTS = {
     "aware": 40,
     "aware-untagged": 12,

@@ -23,6 +23,12 @@ Losses = dict[str, list[int]]
 
 TOLERANCE_S = 20
 """A host delays its report by up to 10 s, and the kernel rounds each of two long timers up by up to 5 s."""
+SETTLED_S = 45
+"""Earlier losses are not compared.
+
+The reference switch floods reports during its first 10 s, which suppresses the reports of random members until
+the second query. The measurements of two kernels differ in the same way.
+"""
 _MCAST = Path(sys.executable).with_name("mcast")
 _WITHOUT_BOOLEANS = {
     first: [(tag, pattern) for tag, pattern in resolvers if not tag.endswith(":bool")]
@@ -50,44 +56,66 @@ def _mcast(folder: Path, *arguments: str) -> str:
     return done.stdout
 
 
-def _add_workload(scenario: dict, network: Network) -> None:
-    """Add the guests, which no imported file mentions, and replace the cluster's traffic with the streams."""
+def _import(folder: Path, name: str, *arguments: str) -> dict:
+    _mcast(folder, "import", *arguments, "-o", f"{name}.scenario.yaml")
+    return yaml.load((folder / f"{name}.scenario.yaml").read_text(), _Loader)
+
+
+def _add_guests(scenario: dict, network: Network, vlan: int) -> bool:
+    """Add the guests of a VLAN, which no imported file mentions. Return False if a bridge is missing."""
     devices = scenario["network"]
     bridges = devices.get("switches", {}) | devices.get("bridges", {})
+    guests = {}
     for number, host in enumerate(network.hosts, 1):
-        for vlan in host.guests:
+        if vlan in host.guests:
             bridge = f"pve{number}-{networks.guest_bridge(host, vlan)}"
             if bridge not in bridges:
-                raise CommandError(f"the imported scenario has no bridge {bridge}")
-            has_vlans = host.layout.startswith("aware") and "vlans" in bridges[bridge]
+                return False
+            has_vlans = host.layout != "plain" and "vlans" in bridges[bridge]
             tag = {"vlan": networks.guest_vlan(host, vlan)} if has_vlans else {}
-            devices["nodes"][networks.guest_name(number, vlan)] = {"on": bridge, **tag}
-    streams = networks.streams(network)
+            guests[networks.guest_name(number, vlan)] = {"on": bridge, **tag}
+    devices["nodes"] |= guests
+    return True
+
+
+def _run(folder: Path, name: str, scenario: dict, streams: dict, command: tuple[str, ...]) -> Losses:
+    """Replace a scenario's traffic with the streams, and return their losses."""
     scenario["traffic"] = {
-        name: {
-            "group": networks.GROUPS[name],
+        stream: {
+            "group": networks.GROUPS[stream],
             "rate": f"{1 / INTERVAL_S}/s",
             "senders": [*members],
             "receivers": [*members],
         }
-        for name, members in streams.items()
+        for stream, members in streams.items()
     }
-    scenario["expect"] = [{"deliver": name, "result": "all"} for name in streams]
+    scenario["expect"] = [{"deliver": stream, "result": "all"} for stream in streams]
     scenario["duration"] = f"{DURATION_S}s"
+    (folder / f"{name}.scenario.yaml").write_text(yaml.dump(scenario, Dumper=_Dumper, sort_keys=False))
+    _mcast(folder, *command, "--folder", name, f"{name}.scenario.yaml")
+    (records,) = folder.glob(f"{name}/*/run.jsonl")
+    return recorded_losses(records, streams)
 
 
-def predict(network: Network, folder: Path) -> Losses:
-    """Import the network's files in an empty folder and return the losses that the model predicts."""
+def predict(network: Network, folder: Path, command: tuple[str, ...] = ("predict",)) -> Losses:
+    """Import the network's files in an empty folder and return the losses in the model, or in a lab.
+
+    The cluster's scenario has only the bridges that the cluster uses. Guests on other bridges get a scenario
+    for their own VLAN.
+    """
     files = networks.files(network)
     for name, text in files.items():
         (folder / name).write_text(text)
-    _mcast(folder, "import", *files, "-o", "imported.scenario.yaml")
-    scenario = yaml.load((folder / "imported.scenario.yaml").read_text(), _Loader)
-    _add_workload(scenario, network)
-    (folder / "streams.scenario.yaml").write_text(yaml.dump(scenario, Dumper=_Dumper, sort_keys=False))
-    _mcast(folder, "predict", "--folder", "runs", "streams.scenario.yaml")
-    (records,) = folder.glob("runs/*/run.jsonl")
-    return recorded_losses(records, networks.streams(network))
+    cluster = _import(folder, "imported", *files)
+    streams, losses = networks.streams(network), {}
+    for vlan in (networks.CLUSTER, networks.OFFICE):
+        if not _add_guests(cluster, network, vlan):
+            name = f"guests{vlan}"
+            other = _import(folder, f"imported{vlan}", "--vlan", str(vlan), *[*files][:-1])
+            if not _add_guests(other, network, vlan):
+                raise CommandError(f"the scenario for VLAN {vlan} lacks the bridges of the guests")
+            losses |= _run(folder, name, other, {name: streams.pop(name)}, command)
+    return losses | _run(folder, "streams", cluster, streams, command)
 
 
 def recorded_losses(records: Path, streams: dict[str, dict[str, str]]) -> Losses:
@@ -119,6 +147,7 @@ def intervals(times: list[int]) -> str:
 
 def _covers(times: list[int], others: list[int]) -> bool:
     """Return whether each of ``times`` is within the tolerance of one of ``others``."""
+    times = [time for time in times if time >= SETTLED_S]
     nearest = (others[bisect_left(others, time - TOLERANCE_S) :][:1] for time in times)
     return all(found and found[0] <= time + TOLERANCE_S for time, found in zip(times, nearest, strict=True))
 
@@ -153,6 +182,6 @@ def differences(network: Network, real: Losses, predicted: Losses) -> list[str]:
                 re.sub(r"(?<=pve)\d|(?<=vm)\d", lambda found: str(numbers[int(found[0])]), pair)
             ]
             if not (_covers(lost, other) and _covers(other, lost)):
-                yield f"{pair}: the kernel lost {intervals(lost)}, the model {intervals(other)}"
+                yield f"{pair}: the reference lost {intervals(lost)}, the product {intervals(other)}"
 
     return min(([*compare(numbers)] for numbers in _renumberings(network)), key=len)
