@@ -14,20 +14,30 @@ network:
     stock-2930f:  # ProCurve or ArubaOS-Switch (HP)
       profile: hp-procurve-data-driven
       vlans: {50: {snooping: on, querier: off}}
+      ports:
+        1: {vlan: 50, lines: {port: "stock-2930f.cfg:10", vlan: "stock-2930f.cfg:38"}}
+        2: {vlan: 50, lines: {port: "stock-2930f.cfg:13", vlan: "stock-2930f.cfg:38"}}
+        3: {vlan: 50, lines: {port: "stock-2930f.cfg:16", vlan: "stock-2930f.cfg:38"}}
     pve1-vmbr0:  # /etc/network/interfaces of ifupdown
       profile: linux-bridge
+      ports:
+        eno1: {lines: {port: "pve1.interfaces:16"}}
     pve2-vmbr0:  # /etc/network/interfaces of ifupdown
       profile: linux-bridge
+      ports:
+        eno1: {lines: {port: "pve2.interfaces:16"}}
     pve3-vmbr0:  # /etc/network/interfaces of ifupdown
       profile: linux-bridge
+      ports:
+        eno1: {lines: {port: "pve3.interfaces:16"}}
   nodes:
     pve1: {on: pve1-vmbr0}  # behind its own bridge vmbr0
     pve2: {on: pve2-vmbr0}  # behind its own bridge vmbr0
     pve3: {on: pve3-vmbr0}  # behind its own bridge vmbr0
   links:
-    - {between: [stock-2930f, pve1-vmbr0], vlan: 50}  # 1 of stock-2930f: pve1 eno1
-    - {between: [stock-2930f, pve2-vmbr0], vlan: 50}  # 2 of stock-2930f: pve2 eno1
-    - {between: [stock-2930f, pve3-vmbr0], vlan: 50}  # 3 of stock-2930f: pve3 eno1
+    - ["stock-2930f:1", "pve1-vmbr0:eno1"]  # 1 of stock-2930f: pve1 eno1
+    - ["stock-2930f:2", "pve2-vmbr0:eno1"]  # 2 of stock-2930f: pve2 eno1
+    - ["stock-2930f:3", "pve3-vmbr0:eno1"]  # 3 of stock-2930f: pve3 eno1
 traffic:
   totem: {group: 239.192.3.20, rate: 1/s}
 expect:

@@ -14,11 +14,16 @@ network:
     hall-a:  # H3C or HPE Comware
       profile: comware
       vlans: {71: {snooping: on, unregistered: router-ports}}
+      ports:
+        GigabitEthernet1/0/1: {vlan: 71, lines: {port: "hall-a.cfg:39", vlan: "hall-a.cfg:42"}}
+        GigabitEthernet1/0/2: {vlan: 71, lines: {port: "hall-a.cfg:45", vlan: "hall-a.cfg:48"}}
+        GigabitEthernet2/0/1: {vlan: 71, lines: {port: "hall-a.cfg:56", vlan: "hall-a.cfg:59"}}
+        GigabitEthernet2/0/2: {vlan: 71, lines: {port: "hall-a.cfg:62", vlan: "hall-a.cfg:65"}}
   nodes:
-    db1: {on: hall-a, vlan: 71, address: 10.71.0.11}  # GigabitEthernet1/0/1 of hall-a: db1 eno1
-    db2: {on: hall-a, vlan: 71, address: 10.71.0.12}  # GigabitEthernet1/0/2 of hall-a: db2 eno1
-    db3: {on: hall-a, vlan: 71, address: 10.71.0.13}  # GigabitEthernet2/0/1 of hall-a: db3 eno1
-    db4: {on: hall-a, vlan: 71, address: 10.71.0.14}  # GigabitEthernet2/0/2 of hall-a: db4 eno1
+    db1: {on: "hall-a:GigabitEthernet1/0/1", address: 10.71.0.11}  # GigabitEthernet1/0/1 of hall-a: db1 eno1
+    db2: {on: "hall-a:GigabitEthernet1/0/2", address: 10.71.0.12}  # GigabitEthernet1/0/2 of hall-a: db2 eno1
+    db3: {on: "hall-a:GigabitEthernet2/0/1", address: 10.71.0.13}  # GigabitEthernet2/0/1 of hall-a: db3 eno1
+    db4: {on: "hall-a:GigabitEthernet2/0/2", address: 10.71.0.14}  # GigabitEthernet2/0/2 of hall-a: db4 eno1
 traffic:
   totem: {group: 239.192.3.20, port: 5405, rate: 1/s}
 expect:

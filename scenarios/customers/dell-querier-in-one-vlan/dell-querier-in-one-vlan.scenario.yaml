@@ -14,16 +14,24 @@ network:
     row1-top:  # Dell OS9 (Force10)
       profile: dell-force10
       vlans: {60: {snooping: on, unregistered: router-ports, address: 10.60.0.2}}
+      ports:
+        GigabitEthernet 1/1: {vlan: 60, lines: {port: "row1-top.cfg:18", vlan: "row1-top.cfg:78"}}
+        GigabitEthernet 1/2: {vlan: 60, lines: {port: "row1-top.cfg:25", vlan: "row1-top.cfg:78"}}
+        Port-channel 1: {mode: trunk, native: none, vlans: "10,60", members: [TenGigabitEthernet 1/49, TenGigabitEthernet 1/50], lacp: active, lines: {port: "row1-top.cfg:56", mode: "row1-top.cfg:59", vlans: "row1-top.cfg:69", members: "row1-top.cfg:41", lacp: "row1-top.cfg:49"}}
     row2-top:  # Dell OS9 (Force10)
       profile: dell-force10
       vlans: {60: {snooping: on, unregistered: router-ports}}
+      ports:
+        GigabitEthernet 1/1: {vlan: 60, lines: {port: "row2-top.cfg:18", vlan: "row2-top.cfg:77"}}
+        GigabitEthernet 1/2: {vlan: 60, lines: {port: "row2-top.cfg:25", vlan: "row2-top.cfg:77"}}
+        Port-channel 1: {mode: trunk, native: none, vlans: "10,60", members: [TenGigabitEthernet 1/49, TenGigabitEthernet 1/50], lacp: active, lines: {port: "row2-top.cfg:56", mode: "row2-top.cfg:59", vlans: "row2-top.cfg:69", members: "row2-top.cfg:41", lacp: "row2-top.cfg:49"}}
   nodes:
-    hv1: {on: row1-top, vlan: 60, address: 10.60.0.11}  # GigabitEthernet 1/1 of row1-top: hv1 nic2
-    hv2: {on: row1-top, vlan: 60, address: 10.60.0.12}  # GigabitEthernet 1/2 of row1-top: hv2 nic2
-    hv3: {on: row2-top, vlan: 60, address: 10.60.0.13}  # GigabitEthernet 1/1 of row2-top: hv3 nic2
-    hv4: {on: row2-top, vlan: 60, address: 10.60.0.14}  # GigabitEthernet 1/2 of row2-top: hv4 nic2
+    hv1: {on: "row1-top:GigabitEthernet 1/1", address: 10.60.0.11}  # GigabitEthernet 1/1 of row1-top: hv1 nic2
+    hv2: {on: "row1-top:GigabitEthernet 1/2", address: 10.60.0.12}  # GigabitEthernet 1/2 of row1-top: hv2 nic2
+    hv3: {on: "row2-top:GigabitEthernet 1/1", address: 10.60.0.13}  # GigabitEthernet 1/1 of row2-top: hv3 nic2
+    hv4: {on: "row2-top:GigabitEthernet 1/2", address: 10.60.0.14}  # GigabitEthernet 1/2 of row2-top: hv4 nic2
   links:
-    - [row1-top, row2-top]  # Port-channel 1 of row1-top: row2-top Po 1
+    - ["row1-top:Port-channel 1", "row2-top:Port-channel 1"]  # Port-channel 1 of row1-top: row2-top Po 1
 traffic:
   totem: {group: 239.192.3.20, port: 5405, rate: 1/s}
 variants:

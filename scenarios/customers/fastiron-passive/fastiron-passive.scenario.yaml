@@ -14,11 +14,16 @@ network:
     mill-icx:  # FastIron (Brocade and Ruckus ICX, FCX)
       profile: brocade-icx
       vlans: {70: {snooping: on, querier: off}}
+      ports:
+        ethernet 1/1/1: {vlan: 70, lines: {port: "mill-icx.cfg:44", vlan: "mill-icx.cfg:30"}}
+        ethernet 1/1/2: {vlan: 70, lines: {port: "mill-icx.cfg:47", vlan: "mill-icx.cfg:30"}}
+        ethernet 2/1/1: {vlan: 70, lines: {port: "mill-icx.cfg:50", vlan: "mill-icx.cfg:30"}}
+        ethernet 2/1/2: {vlan: 70, lines: {port: "mill-icx.cfg:53", vlan: "mill-icx.cfg:30"}}
   nodes:
-    oak1: {on: mill-icx, vlan: 70}  # ethernet 1/1/1 of mill-icx: oak1 ens1f0
-    oak2: {on: mill-icx, vlan: 70}  # ethernet 1/1/2 of mill-icx: oak2 ens1f0
-    oak3: {on: mill-icx, vlan: 70}  # ethernet 2/1/1 of mill-icx: oak3 ens1f0
-    oak4: {on: mill-icx, vlan: 70}  # ethernet 2/1/2 of mill-icx: oak4 ens1f0
+    oak1: {on: "mill-icx:ethernet 1/1/1"}  # ethernet 1/1/1 of mill-icx: oak1 ens1f0
+    oak2: {on: "mill-icx:ethernet 1/1/2"}  # ethernet 1/1/2 of mill-icx: oak2 ens1f0
+    oak3: {on: "mill-icx:ethernet 2/1/1"}  # ethernet 2/1/1 of mill-icx: oak3 ens1f0
+    oak4: {on: "mill-icx:ethernet 2/1/2"}  # ethernet 2/1/2 of mill-icx: oak4 ens1f0
 traffic:
   totem: {group: 239.192.3.20, rate: 1/s}
 expect:

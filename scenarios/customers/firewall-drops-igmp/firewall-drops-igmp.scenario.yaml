@@ -14,10 +14,13 @@ network:
     nx-mail:  # Cisco NX-OS
       profile: cisco-nxos
       vlans: {90: {querier: {address: 10.90.0.2}}}
+      ports:
+        Ethernet1/1: {vlan: 90, lines: {port: "nx-mail.cfg:32", vlan: "nx-mail.cfg:34"}}
+        Ethernet1/2: {vlan: 90, lines: {port: "nx-mail.cfg:37", vlan: "nx-mail.cfg:39"}}
+        Ethernet1/3: {vlan: 90, lines: {port: "nx-mail.cfg:42", vlan: "nx-mail.cfg:44"}}
   nodes:
     mail1:  # Ethernet1/1 of nx-mail: mail1 ens2f0
-      on: nx-mail
-      vlan: 90
+      on: "nx-mail:Ethernet1/1"
       address: 10.90.0.11
       firewall:
         iptables: &pasted |
@@ -35,8 +38,8 @@ network:
           -A INPUT -s 10.90.0.0/24 -p udp -m multiport --dports 5404,5405 -j ACCEPT
           COMMIT
           # Completed on Thu Feb 12 09:11:40 2026
-    mail2: {on: nx-mail, vlan: 90, address: 10.90.0.12, firewall: {iptables: *pasted}}  # Ethernet1/2: mail2 ens2f0
-    mail3: {on: nx-mail, vlan: 90, address: 10.90.0.13, firewall: {iptables: *pasted}}  # Ethernet1/3: mail3 ens2f0
+    mail2: {on: "nx-mail:Ethernet1/2", address: 10.90.0.12, firewall: {iptables: *pasted}}  # Ethernet1/2: mail2 ens2f0
+    mail3: {on: "nx-mail:Ethernet1/3", address: 10.90.0.13, firewall: {iptables: *pasted}}  # Ethernet1/3: mail3 ens2f0
 traffic:
   totem: {group: 239.192.3.20, port: 5405, rate: 1/s}
 expect:

@@ -16,15 +16,22 @@ network:
     cellar-icx:  # FastIron (Brocade and Ruckus ICX, FCX)
       profile: brocade-icx
       vlans: {1: {snooping: on, querier: off, address: 192.168.50.2}}
+      ports:
+        ethernet 1/1/1: {lines: {port: "cellar-icx.cfg:18"}}
+        ethernet 1/1/2: {lines: {port: "cellar-icx.cfg:21"}}
+        ethernet 1/1/24: {lines: {port: "cellar-icx.cfg:27"}}
     office-crs:  # MikroTik RouterOS
       profile: mikrotik
       vlans: {1: {snooping: on, querier: off, mld: {snooping: on}}}
+      ports:
+        ether2: {mode: trunk, lines: {port: "office-crs.rsc:11"}}
+        ether24: {mode: trunk, lines: {port: "office-crs.rsc:14"}}
   nodes:
-    node-a: {on: office-crs, vlan: 1, address: 192.168.50.11}  # ether2 of office-crs: node-a enp3s0
-    node-b: {on: cellar-icx, vlan: 1, address: 192.168.50.12}  # ethernet 1/1/1 of cellar-icx: node-b enp3s0
-    node-c: {on: cellar-icx, vlan: 1, address: 192.168.50.13}  # ethernet 1/1/2 of cellar-icx: node-c enp3s0
+    node-a: {on: "office-crs:ether2", address: 192.168.50.11}  # ether2 of office-crs: node-a enp3s0
+    node-b: {on: "cellar-icx:ethernet 1/1/1", address: 192.168.50.12}  # ethernet 1/1/1 of cellar-icx: node-b enp3s0
+    node-c: {on: "cellar-icx:ethernet 1/1/2", address: 192.168.50.13}  # ethernet 1/1/2 of cellar-icx: node-c enp3s0
   links:
-    - [cellar-icx, office-crs]  # ethernet 1/1/24 of cellar-icx: office-crs ether24
+    - ["cellar-icx:ethernet 1/1/24", "office-crs:ether24"]  # ethernet 1/1/24 of cellar-icx: office-crs ether24
 traffic:
   totem: {group: 239.192.3.20, port: 5405, rate: 1/s}
 variants:

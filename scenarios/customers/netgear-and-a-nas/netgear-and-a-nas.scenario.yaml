@@ -14,13 +14,20 @@ network:
     studio-m4300:  # FASTPATH (Netgear M-series, EdgeSwitch, EFOS)
       profile: netgear-m4300
       vlans: {80: {snooping: on, querier: {address: 0.0.0.0}}}
+      ports:
+        1/0/1: {vlan: 80, lines: {port: "studio-m4300.cfg:34", vlan: "studio-m4300.cfg:36"}}
+        1/0/2: {vlan: 80, lines: {port: "studio-m4300.cfg:41", vlan: "studio-m4300.cfg:43"}}
+        1/0/3: {vlan: 80, lines: {port: "studio-m4300.cfg:48", vlan: "studio-m4300.cfg:50"}}
+        1/0/4: {vlan: 80, lines: {port: "studio-m4300.cfg:55", vlan: "studio-m4300.cfg:57"}}
+        1/0/5: {vlan: 80, lines: {port: "studio-m4300.cfg:62", vlan: "studio-m4300.cfg:64"}}
+        1/0/6: {vlan: 80, lines: {port: "studio-m4300.cfg:69", vlan: "studio-m4300.cfg:71"}}
   nodes:
-    nas1: {on: studio-m4300, vlan: 80}  # 1/0/1 of studio-m4300: nas1 lan1
-    edit1: {on: studio-m4300, vlan: 80}  # 1/0/2 of studio-m4300: edit1 eth0
-    edit2: {on: studio-m4300, vlan: 80}  # 1/0/3 of studio-m4300: edit2 eth0
-    edit3: {on: studio-m4300, vlan: 80}  # 1/0/4 of studio-m4300: edit3 eth0
-    printer1: {on: studio-m4300, vlan: 80}  # 1/0/5 of studio-m4300: printer1 lan
-    desk1: {on: studio-m4300, vlan: 80}  # 1/0/6 of studio-m4300: desk1 eth0
+    nas1: {on: "studio-m4300:1/0/1"}  # 1/0/1 of studio-m4300: nas1 lan1
+    edit1: {on: "studio-m4300:1/0/2"}  # 1/0/2 of studio-m4300: edit1 eth0
+    edit2: {on: "studio-m4300:1/0/3"}  # 1/0/3 of studio-m4300: edit2 eth0
+    edit3: {on: "studio-m4300:1/0/4"}  # 1/0/4 of studio-m4300: edit3 eth0
+    printer1: {on: "studio-m4300:1/0/5"}  # 1/0/5 of studio-m4300: printer1 lan
+    desk1: {on: "studio-m4300:1/0/6"}  # 1/0/6 of studio-m4300: desk1 eth0
 traffic:
   pictures: {group: 239.192.3.20, senders: nas1, receivers: [edit1, edit2, edit3], rate: 2/s}
 expect:

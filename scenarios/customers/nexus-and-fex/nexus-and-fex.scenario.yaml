@@ -14,11 +14,16 @@ network:
     vault-n5k:  # Cisco NX-OS
       profile: cisco-nxos
       vlans: {210: {}}
+      ports:
+        Ethernet101/1/1: {vlan: 210, lines: {port: "vault-n5k.cfg:93", vlan: "vault-n5k.cfg:95"}}
+        Ethernet101/1/2: {vlan: 210, lines: {port: "vault-n5k.cfg:98", vlan: "vault-n5k.cfg:100"}}
+        Ethernet102/1/1: {vlan: 210, lines: {port: "vault-n5k.cfg:113", vlan: "vault-n5k.cfg:115"}}
+        Ethernet102/1/2: {vlan: 210, lines: {port: "vault-n5k.cfg:118", vlan: "vault-n5k.cfg:120"}}
   nodes:
-    atlas1: {on: vault-n5k, vlan: 210}  # Ethernet101/1/1 of vault-n5k: atlas1 eno2
-    atlas2: {on: vault-n5k, vlan: 210}  # Ethernet101/1/2 of vault-n5k: atlas2 eno2
-    atlas3: {on: vault-n5k, vlan: 210}  # Ethernet102/1/1 of vault-n5k: atlas3 eno2
-    atlas4: {on: vault-n5k, vlan: 210}  # Ethernet102/1/2 of vault-n5k: atlas4 eno2
+    atlas1: {on: "vault-n5k:Ethernet101/1/1"}  # Ethernet101/1/1 of vault-n5k: atlas1 eno2
+    atlas2: {on: "vault-n5k:Ethernet101/1/2"}  # Ethernet101/1/2 of vault-n5k: atlas2 eno2
+    atlas3: {on: "vault-n5k:Ethernet102/1/1"}  # Ethernet102/1/1 of vault-n5k: atlas3 eno2
+    atlas4: {on: "vault-n5k:Ethernet102/1/2"}  # Ethernet102/1/2 of vault-n5k: atlas4 eno2
 traffic:
   totem: {group: 239.192.3.20, rate: 1/s}
 expect:

@@ -14,10 +14,14 @@ network:
     sw-rack1:  # Juniper Junos
       profile: juniper-ex
       vlans: {44: {name: cluster, snooping: on, address: 10.44.0.2}}
+      ports:
+        ge-0/0/0: {vlan: 44, lines: {port: "sw-rack1.cfg:8", vlan: "sw-rack1.cfg:13"}}
+        ge-0/0/1: {vlan: 44, lines: {port: "sw-rack1.cfg:19", vlan: "sw-rack1.cfg:24"}}
+        ge-0/0/2: {vlan: 44, lines: {port: "sw-rack1.cfg:30", vlan: "sw-rack1.cfg:35"}}
   nodes:
-    pve1: {on: sw-rack1, vlan: 44, address: 10.44.0.11}  # ge-0/0/0 of sw-rack1: pve1 eno1
-    pve2: {on: sw-rack1, vlan: 44, address: 10.44.0.12}  # ge-0/0/1 of sw-rack1: pve2 eno1
-    pve3: {on: sw-rack1, vlan: 44, address: 10.44.0.13}  # ge-0/0/2 of sw-rack1: pve3 eno1
+    pve1: {on: "sw-rack1:ge-0/0/0", address: 10.44.0.11}  # ge-0/0/0 of sw-rack1: pve1 eno1
+    pve2: {on: "sw-rack1:ge-0/0/1", address: 10.44.0.12}  # ge-0/0/1 of sw-rack1: pve2 eno1
+    pve3: {on: "sw-rack1:ge-0/0/2", address: 10.44.0.13}  # ge-0/0/2 of sw-rack1: pve3 eno1
 traffic:
   ring:
     corosync: all

@@ -13,17 +13,25 @@ network:
   switches:  # read from the configurations, and written anew when they are imported again
     yard-core:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
-      vlans: {10: {}, 44: {querier: {address: 10.40.44.2}}}
+      vlans: {44: {querier: {address: 10.40.44.2}}}
+      ports:
+        GigabitEthernet1/0/1: {vlan: 44, lines: {port: "yard-core.cfg:43", vlan: "yard-core.cfg:45"}}
+        GigabitEthernet1/0/2: {vlan: 44, lines: {port: "yard-core.cfg:49", vlan: "yard-core.cfg:51"}}
+        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,20,44", lines: {port: "yard-core.cfg:79", mode: "yard-core.cfg:82", vlans: "yard-core.cfg:81"}}
     yard-leaf:  # Arista EOS
       profile: arista
-      vlans: {10: {}, 44: {}}
+      vlans: {44: {}}
+      ports:
+        Ethernet1: {vlan: 44, lines: {port: "yard-leaf.cfg:26", vlan: "yard-leaf.cfg:28"}}
+        Ethernet2: {vlan: 44, lines: {port: "yard-leaf.cfg:31", vlan: "yard-leaf.cfg:33"}}
+        Ethernet48: {mode: trunk, vlans: "10,20", lines: {port: "yard-leaf.cfg:54", mode: "yard-leaf.cfg:57", vlans: "yard-leaf.cfg:56"}}
   nodes:
-    crane3: {on: yard-core, vlan: 44, address: 10.40.44.13}  # GigabitEthernet1/0/1 of yard-core: crane3 eth1
-    crane4: {on: yard-core, vlan: 44, address: 10.40.44.14}  # GigabitEthernet1/0/2 of yard-core: crane4 eth1
-    crane1: {on: yard-leaf, vlan: 44, address: 10.40.44.11}  # Ethernet1 of yard-leaf: crane1 eth1
-    crane2: {on: yard-leaf, vlan: 44, address: 10.40.44.12}  # Ethernet2 of yard-leaf: crane2 eth1
+    crane3: {on: "yard-core:GigabitEthernet1/0/1", address: 10.40.44.13}  # GigabitEthernet1/0/1 of yard-core: crane3 eth1
+    crane4: {on: "yard-core:GigabitEthernet1/0/2", address: 10.40.44.14}  # GigabitEthernet1/0/2 of yard-core: crane4 eth1
+    crane1: {on: "yard-leaf:Ethernet1", address: 10.40.44.11}  # Ethernet1 of yard-leaf: crane1 eth1
+    crane2: {on: "yard-leaf:Ethernet2", address: 10.40.44.12}  # Ethernet2 of yard-leaf: crane2 eth1
   links:
-    - {between: [yard-core, yard-leaf], vlans: [10]}  # Ethernet48 of yard-leaf does not carry VLAN 44
+    - ["yard-core:TenGigabitEthernet1/1/1", "yard-leaf:Ethernet48"]  # Ethernet48 of yard-leaf does not carry VLAN 44
 traffic:
   totem: {group: 239.192.3.20, rate: 1/s}
 variants:
@@ -35,6 +43,6 @@ variants:
   healed:
     role: fix
     about: The trunk carries VLAN 44 at both ends, and all nodes receive each other's multicast.
-    network: {links: [[yard-core, yard-leaf]]}
+    network: {switches: {yard-leaf: {ports: {Ethernet48: {vlans: "10,20,44"}}}}}
     expect:
       - {deliver: totem, from: 15s, result: all}

@@ -34,6 +34,7 @@ from multicast_harness.ingest.draft.text import scenario_text
 from multicast_harness.ingest.draft.updates import (
     _assumptions_in,
     _node_vlans,
+    _ports_in,
     _recorded,
     _update,
     missing_entries,
@@ -182,7 +183,13 @@ def _is_earlier_output(name: str, output: Path) -> bool:
 
 def _draft(found: ParsedInputs, vlan: int | None, before: str = "") -> Draft:
     drafted = draft(
-        found.devices, found.cluster, found.cluster_text, vlan, found.evidence, also=vlans_in(before)
+        found.devices,
+        found.cluster,
+        found.cluster_text,
+        vlan,
+        found.evidence,
+        vlans_in(before),
+        ports=_ports_in(before),
     )
     chosen = _node_vlans(before)
     expected = {drafted.vlan, *(node.vlan for node in drafted.nodes), *(link.vlan for link in drafted.links)}

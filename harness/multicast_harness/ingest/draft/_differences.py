@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 import zlib
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from multicast_harness.ingest.draft._cluster_text import without_secrets
@@ -155,22 +155,29 @@ def _placement(network: Data, written: Data, node: DraftNode, places: frozenset[
     if attached_to(written) != attached_to(_node_data(node)):
         is_bridged = node.on not in places
         return f"the input connects it through the bridge {node.on}" if is_bridged else ""
-    expected: dict[str, Any] = {"vlan": node.vlan, "port_mtu": node.port_mtu}
+    drafted = _node_data(node)
+    expected: dict[str, Any] = {key: drafted.get(key) for key in ("vlan", "port_mtu")}
+    if any(port for _, port in node.ends):
+        expected |= {key: drafted.get(key) for key in ("on", "tagged")}
     expected |= {"mtu": node.mtu} if node.mtu is not None else {}
     vlans = {str(end).rpartition(".")[2] for end in items(written.get("on"))}
-    if "vlan" not in written and vlans == {str(node.vlan)}:
+    if "vlan" not in written and vlans == {str(expected["vlan"])}:
         del expected["vlan"]  # written as "on: sw1.44"
     return _compare(written, expected) or _compare(mapping(written.get("bond")), node.bond)
 
 
 def _links(network: Data, draft: Draft) -> Iterator[tuple[str, str]]:
-    written: dict[frozenset[str], Any] = {link_ends(link): link for link in items(network.get("links"))}
-    drafted: dict[frozenset[str], DraftLink] = {frozenset(link.between): link for link in draft.links}
+    written: dict[frozenset[str], list[Any]] = {}
+    for entry in items(network.get("links")):
+        written.setdefault(link_ends(entry), []).append(entry)
+    drafted: dict[frozenset[str], list[DraftLink]] = {}
+    for new in draft.links:
+        drafted.setdefault(frozenset(new.between), []).append(new)
     known = mapping(network.get("switches")).keys()
     read = {switch.name for switch in draft.switches if switch.is_read}
     is_complete = all(link.why for link in draft.links)
     for ends in {**drafted, **written}:
-        subject, link = f"link between {_names(ends)}", drafted.get(ends)
+        subject, link = f"link between {_names(ends)}", next(iter(drafted.get(ends, ())), None)
         if link is None:
             bridges = {switch.name for switch in draft.switches if switch.settings["profile"] in _OF_HOSTS}
             if ends <= read - bridges and is_complete:
@@ -178,8 +185,23 @@ def _links(network: Data, draft: Draft) -> Iterator[tuple[str, str]]:
         elif ends not in written:
             is_missing = link.why or not ends <= known
             yield subject, "the input has this link, but the scenario does not" if is_missing else ""
+        elif link.why and any(link.ports):
+            yield subject, _named_links(written[ends], drafted[ends])
         elif link.why:
-            yield subject, _link(written[ends], link)
+            yield subject, _link(written[ends][-1], link)
+
+
+def _named_links(written: Sequence[Any], links: Sequence[DraftLink]) -> str:
+    """Compare the links between two switches. The user may have named a port that the input does not."""
+    old = [sorted(map(str, items(mapping(link).get("between", link)))) for link in written]
+    known = [{f"{switch}:{port}" for switch, port in link.ends if port} for link in links]
+    if len(old) == len(links) and all(any(ports <= set(ends) for ends in old) for ports in known):
+        reasons = (_compare(mapping(link), {"state": None, "mtu": None}) for link in written)
+        return next(filter(None, reasons), "")
+    before = ", ".join(_flow(tuple(ends)) for ends in old)
+    return (
+        f"the scenario has {before}, but the input has {', '.join(_flow(_link_data(link)) for link in links)}"
+    )
 
 
 def _link(written: Any, link: DraftLink) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from ipaddress import IPv4Network
 from itertools import islice
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
@@ -16,6 +17,7 @@ from multicast_harness.ingest.draft.cabling import unclaimed_sources
 from multicast_harness.ingest.draft.evidence import Neighbour
 from multicast_harness.ingest.draft.model import GUESSED_BOND_MEMBERS, GUESSED_VLAN, NO_CLUSTER, DraftNode
 from multicast_harness.ingest.draft.names import mentions
+from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
 from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.ingest.draft.uplinks import is_host
 
@@ -47,6 +49,8 @@ def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Itera
             ends = " and ".join(link.between)
             reason = f"no port description or neighbour table confirms the link between {ends}"
             yield site.assume(_GUESS, reason, link.between[1])
+    yield from _link_ports(site)
+    yield from _acl_addresses(site)
     for source in unclaimed_sources(site.devices, neighbours):
         reason = (
             "the neighbour table is ignored because its switch is unknown; name the file after the switch"
@@ -54,6 +58,43 @@ def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Itera
         yield Assumption(kind=AssumptionKind.NOT_PARSED, file=source, reason=reason)
     if not site.has_guesses and not _has_querier(site):
         yield from _unknown_neighbours(site)
+
+
+def _link_ports(site: Site) -> Iterator[Assumption]:
+    """Yield the links between switches whose ports are not all known."""
+    for link in (link for link in site.links if link.why and not all(link.ports)):
+        (switch, port), (other, _) = sorted(link.ends, key=lambda end: not end[1])
+        reason = f"the port of {other} that leads to {switch} is unknown, so it is assumed to match"
+        yield site.assume(_GUESS, reason, switch, port)
+    for switch, lag in site.matched_lags:
+        reason = f"the mode or the members of {lag} are unknown, so they are assumed to match its far end"
+        yield site.assume(_GUESS, reason, switch, lag)
+    for end in site.cables.unpaired:
+        if end.port is not None and site.index.forwards(end.switch, end.port.name, site.vlan):
+            reason = f"{end.port.name} is left out because no port of {end.other} is known to be its far end"
+            yield site.assume(_GUESS, reason, end.switch, end.port.name)
+    for end in site.cables.ambiguous:
+        reason = (
+            f"the parallel links between {end.switch} and {end.other} are paired in the order of their ports"
+        )
+        yield site.assume(_GUESS, reason, end.switch, "" if end.port is None else end.port.name)
+
+
+def _acl_addresses(site: Site) -> Iterator[Assumption]:
+    """Yield the ACL entries that match unicast addresses, if the address of any node is unknown."""
+    if all(node.address and not node.has_made_up_address for node in site.nodes):
+        return
+    for switch, transcriber in site.transcribers.items():
+        for name, entries in transcriber.used_acls(site.peers[switch], (site.vlan or DEFAULT_VLAN,)).items():
+            unicast = (e for e in entries if e.source or (e.destination and not _is_multicast(e.destination)))
+            for entry in islice(unicast, 1):
+                reason = f"the access list {name} matches addresses, but those of some nodes are unknown"
+                file = site.switches[switch].ledger.source
+                yield Assumption(kind=_GUESS, file=file, line=entry.line, reason=reason)
+
+
+def _is_multicast(prefix: str) -> bool:
+    return IPv4Network(prefix, strict=False).is_multicast
 
 
 def _unused_files(site: Site) -> Iterator[Assumption]:
@@ -89,15 +130,22 @@ def _node(site: Site, node: DraftNode, cluster: Configuration | None) -> Iterato
     uplink = site.uplinks[node.name]
     places = [place for place in site.places[node.name] if place.vlan == node.vlan] or site.places[node.name]
     port = places[0].lag or places[0].port
-    reasons = [vlan_mismatch_warning(place, node.name, uplink, site.vlan) for place in places]
+    is_transcribed = any(port for _, port in node.ends)
+    reasons = (
+        [] if is_transcribed else [vlan_mismatch_warning(p, node.name, uplink, site.vlan) for p in places]
+    )
+    if port is not None and not is_transcribed:
+        reasons.append(
+            f"{node.name} could not be connected to {port.name}, so that port's settings are ignored"
+        )
     if (bonded := bond(node.name, uplink, places, (node.on,))) is not None:
-        reasons.extend(bonded.remarks)
-        if bonded.as_one:
+        reasons.extend(() if is_transcribed else bonded.remarks)
+        if bonded.as_one and not is_transcribed:
             reason = f"the multi-chassis LAG is modelled as a single LAG to {bonded.as_one[0]}"
             yield site.assume(AssumptionKind.STAND_IN, reason, places[0].switch, port.name if port else "")
-        if bonded.why.endswith(GUESSED_BOND_MEMBERS):
+        if node.why.endswith(GUESSED_BOND_MEMBERS):
             reasons.append(f"the switch ports of some bond members of {node.name} are unknown")
-    elif len({id(place.lag or place.port) for place in places}) > 1:
+    elif len({id(place.lag or place.port) for place in places if not place.is_down}) > 1:
         reasons.append(f"{node.name} is connected to several ports in this VLAN, and only the first is used")
     for reason in dict.fromkeys(filter(None, reasons)):
         yield site.assume(AssumptionKind.NOT_MODELLED, reason, places[0].switch, port.name if port else "")
@@ -109,14 +157,15 @@ def _has_querier(site: Site) -> bool:
 
 def _unknown_neighbours(site: Site) -> Iterator[Assumption]:
     """Yield the trunks that carry the VLAN to a device whose configuration was not given."""
-    known = (*site.switches, *(node.name for node in site.nodes))
+    names = (*site.switches, *(node.name for node in site.nodes))
+    known = {(switch, port.name) for switch, port, _ in site.index.naming(names)}
     for switch, device in site.devices.items() if site.vlan is not None else ():
-        used = site.neighbours.get(switch, {})
+        used = site.peers[switch]
         for name, interface in interfaces(device).items():
             description = interface.port.description
             if name in used or interface.port.lag or not (interface.is_trunk and interface.is_up):
                 continue
-            is_known = any(mentions(description, other) for other in known) or SPARE.match(description)
+            is_known = (switch, name) in known or SPARE.match(description)
             if not is_known and interface.forwards(site.vlan or 0):
                 reason = f"the trunk carries VLAN {site.vlan} to an unknown device, which may have a querier"
                 yield site.assume(_GUESS, reason, switch, name)

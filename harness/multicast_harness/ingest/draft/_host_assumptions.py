@@ -1,6 +1,6 @@
 """The parts of a host's configuration that could affect its cluster traffic but are not modelled.
 
-The draft reduces a host to one address, at most one untagged bridge and at most one bond. This module reports
+The draft gives a host one address, one VLAN tag, at most one bridge and at most one bond. This module reports
 where the real interfaces differ from that. A plain, healthy host yields nothing.
 """
 
@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import IPv4Interface
 
-from multicast_harness.assumptions import SHARED_QUERIER_STATE, Assumption, AssumptionKind, AssumptionTopic
+from multicast_harness.assumptions import Assumption, AssumptionKind, AssumptionTopic
 from multicast_harness.ingest.configs.base.model import (
     STANDARD_MTU,
     Bridge,
@@ -20,6 +20,12 @@ from multicast_harness.ingest.configs.base.model import (
     State,
 )
 from multicast_harness.ingest.configs.linux.links import OVS, vlan_list
+from multicast_harness.ingest.draft._host_bridges import (
+    VLAN_QUERIER_KEYS,
+    has_vlan_filter,
+    is_transparent,
+    snoops_per_vlan,
+)
 from multicast_harness.ingest.draft._host_path import HostPath, vlan_interface
 from multicast_harness.ingest.draft._host_settings import unconsumed_settings
 from multicast_harness.ingest.draft.bonds import bond
@@ -34,23 +40,21 @@ _MEMBERS = r"ports|slaves|bonds|interfaces|addif|master|controller|(?:bridge|bon
 _VLAN_AWARE = r"vlan.?(?:aware|filtering)"
 _PORT_VLANS = r"vids?\b|bridge.(?:access|trunk)|\bvlans? ?[=:]|_VLANS|\btag\b|trunks|vlan_mode"
 _VLAN_ID = r"vlan.id|\bid ?[=:]|\btag\b"
-_QUERIER = r"(?:mc|multicast.?|mcast_)querier(?!.interval)"
 
 
 def host_assumptions(
-    node: DraftNode, way: Uplink, vlan: int | None, *, subnet: str = "", is_on_trunk: bool = False
+    node: DraftNode, way: Uplink, vlan: int | None, *, subnet: str = ""
 ) -> Iterator[Assumption]:
     """Yield the assumptions about the interfaces between a node's address and its physical link.
 
     ``node`` is the node before it is moved behind its bridge. ``vlan`` and ``subnet`` are the cluster's.
-    ``is_on_trunk`` specifies whether the node's switch port also carries tagged VLANs.
     """
     path = HostPath(way)
     found = (
         *_addresses(path, node, subnet),
         *_tags(path, vlan),
         *_memberships(path),
-        *(item for bridge in path.bridges for item in _bridge(path, node, bridge, is_on_trunk=is_on_trunk)),
+        *(item for bridge in path.bridges for item in _bridge(path, node, bridge)),
         *_bond(path),
         *_tunnels(path),
         *_mtus(path, node),
@@ -97,9 +101,10 @@ def _tags(path: HostPath, vlan: int | None) -> Iterator[Assumption]:
     if len(tagging) > 1:
         reason = "stacked VLAN tags are modelled as a single tag"
         yield path.assume(_STAND_IN, reason, tagging[-1], _VLAN_ID)
-    elif tagging and vlan is not None and (tag := path.tags(tagging)[0]) != vlan:
-        reason = f"{tagging[0]} is in VLAN {tag}, but the model ignores this tag and uses VLAN {vlan}"
-        yield path.assume(_NOT_MODELLED, reason, tagging[0], _VLAN_ID)
+    bridge = path.way.bridge
+    bridge_ports = (
+        bridge.ports if bridge is not None and vlan is not None and is_transparent(path, bridge) else ()
+    )
     for name in path.layers:
         interface = vlan_interface(path.device, name)
         if interface is None:
@@ -107,7 +112,8 @@ def _tags(path: HostPath, vlan: int | None) -> Iterator[Assumption]:
         if interface.vlan is None or not interface.over:
             yield path.assume(_GUESS, f"the VLAN ID or the parent interface of {name} is unknown", name)
         for other in path.device.vlan_ifs.values():
-            if other.name != name and other.vlan == interface.vlan and other.over in path.below(name):
+            is_below = other.over in path.below(name) and other.over not in bridge_ports
+            if other.name != name and other.vlan == interface.vlan and is_below:
                 reason = (
                     f"{other.name} may intercept the frames of VLAN {other.vlan} before they reach {name}"
                 )
@@ -137,7 +143,7 @@ def _memberships(path: HostPath) -> Iterator[Assumption]:
 # --- bridges ------------------------------------------------------------------------------------------------
 
 
-def _bridge(path: HostPath, node: DraftNode, bridge: Bridge, *, is_on_trunk: bool) -> Iterator[Assumption]:
+def _bridge(path: HostPath, node: DraftNode, bridge: Bridge) -> Iterator[Assumption]:
     name, uplinks = bridge.name, path.uplinks(bridge)
     if bridge is not path.way.bridge:
         yield path.assume(
@@ -150,7 +156,9 @@ def _bridge(path: HostPath, node: DraftNode, bridge: Bridge, *, is_on_trunk: boo
         reason = f"{name} has {len(uplinks)} ports, but only one of them is modelled"
         yield path.assume(_STAND_IN, reason, name, _MEMBERS)
     if bridge.vlan_aware:
-        yield from _vlan_filter(path, bridge)
+        if node.vlan is None or not has_vlan_filter(path, bridge):
+            yield from _vlan_filter(path, bridge)
+        yield from _own_vlans(path, bridge)
     if bridge.snooping is State.UNKNOWN:
         reason = (
             f"the input does not show whether snooping is enabled on {name}; the model assumes that it is"
@@ -158,49 +166,17 @@ def _bridge(path: HostPath, node: DraftNode, bridge: Bridge, *, is_on_trunk: boo
         yield path.assume(_GUESS, reason, name)
     if bridge.snooping.is_on is not False:
         yield from _table_entries(path, bridge)
-        if bridge.kind != OVS:
-            yield from _tagged_snooping(path, bridge, is_on_trunk=is_on_trunk)
-            yield from _querier_address(path, node, bridge)
-
-
-def _tagged_snooping(path: HostPath, bridge: Bridge, *, is_on_trunk: bool) -> Iterator[Assumption]:
-    """Report a snooping Linux bridge that carries tags. It has one querier state for all of its VLANs."""
-    name = bridge.name
-    on_top = [interface.name for interface in path.device.vlan_ifs.values() if interface.over == name]
-    if path.tags(path.below(name)) or not (bridge.vlan_aware or on_top or is_on_trunk):
-        return
-    if bridge.vlan_aware and bridge.settings.get("vlan_snooping"):
-        return  # reported as a setting; each VLAN then has its own querier state
-    reason = (
-        f"{name} has snooping enabled and carries tagged VLANs, but is modelled as one untagged bridge; "
-        f"its VLANs {SHARED_QUERIER_STATE}, so a querier in one VLAN (including one added as a fix) "
-        "can stop multicast in the other VLANs"
-    )
-    own_tags = [layer for layer in path.above(name) if path.tags((layer,))]
-    if bridge.vlan_aware or not on_top:
-        yield path.assume(_STAND_IN, reason, name, _VLAN_AWARE)
-    else:
-        yield path.assume(_STAND_IN, reason, (own_tags or on_top)[0])
-    if bridge.querier is State.ENABLED and (tags := path.tags(own_tags)):
-        reason = (
-            f"the querier of {name} is modelled in VLAN {tags[0]}, but its queries are untagged and do not "
-            f"reach that VLAN, so it can stop multicast in VLAN {tags[0]} instead of sustaining it"
-        )
-        yield path.assume(_NOT_MODELLED, reason, name, _QUERIER).with_topic(_CONTROL)
-
-
-def _querier_address(path: HostPath, node: DraftNode, bridge: Bridge) -> Iterator[Assumption]:
-    uses_address = bridge.querier is State.ENABLED and bridge.settings.get("query_use_ifaddr")
-    if uses_address and bridge.address.partition("/")[0] != node.address:
-        reason = f"the querier of {bridge.name} is modelled with the node's address, which the bridge lacks"
-        yield path.assume(_GUESS, reason, bridge.name, "ifaddr").with_topic(_CONTROL)
 
 
 def _table_entries(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
     """Yield the static groups and the per-VLAN multicast settings, which are stored for the whole host."""
     device = path.device
     features = (*device.snooping.vlans.values(), *device.querier.vlans.values())
-    if any(feature != Feature() for feature in features):
+    if snoops_per_vlan(bridge) and has_vlan_filter(path, bridge):
+        is_omitted = any(feature.settings.keys() - VLAN_QUERIER_KEYS.keys() for feature in features)
+    else:
+        is_omitted = any(feature != Feature() for feature in features)
+    if is_omitted:
         reason = f"the per-VLAN multicast settings of {bridge.name} are not modelled"
         yield from path.assume_all(_NOT_MODELLED, reason, bridge.name, r"vlan global|querier.src|mcqv4src")
     for port in dict.fromkeys(port for group in device.static_groups for port in group.ports):
@@ -210,21 +186,29 @@ def _table_entries(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
 
 
 def _vlan_filter(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
-    """Report a VLAN filter that drops the cluster's frames or changes their tag. The model has no filter."""
+    """Report a VLAN filter that is not transcribed, if it drops the cluster's frames or changes their tag."""
     below, tags = path.below(bridge.name), path.tags(path.above(bridge.name))
     tag = tags[0] if tags else None
     frames = "untagged frames" if tag is None else f"VLAN {tag}"
-    is_ovs, is_ifupdown = bridge.kind == OVS, path.way.host.platform.name.startswith("linux-ifupdown")
+    is_ovs = bridge.kind == OVS
     own_vlan = bridge.settings.get("pvid", bridge.settings.get("default_pvid", 1))
     if below:
         port = path.device.lags.get(below[0]) or path.device.ports.get(below[0]) or Port(name=below[0])
         if not (_ovs_passes(port, bridge, tag) if is_ovs else _passes(port, tag, own_vlan)):
-            reason = (
-                f"{port.name} does not pass {frames} unchanged, but VLAN filtering on hosts is not modelled"
-            )
+            reason = f"{port.name} does not pass {frames} unchanged, but this VLAN filter is not modelled"
             owner = port.name if path.lines(port.name, _PORT_VLANS) else bridge.name
             for assumption in path.assume_all(_NOT_MODELLED, reason, owner, _PORT_VLANS):
                 yield assumption.with_topic(_CONTROL)
+
+
+def _own_vlans(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
+    """Report a bridge device that is not a member of its VLAN interface's VLAN. ifupdown2 adds it itself."""
+    tag = next(iter(path.tags(path.above(bridge.name))), None)
+    is_ovs, is_ifupdown = bridge.kind == OVS, path.way.host.platform.name.startswith("linux-ifupdown")
+    own_vlan = bridge.settings.get("pvid", bridge.settings.get("default_pvid", 1))
+    if tag is None and not own_vlan:
+        reason = f"{bridge.name} itself has no untagged VLAN, which is not modelled"
+        yield path.assume(_NOT_MODELLED, reason, bridge.name, f"pvid|{_VLAN_AWARE}")
     own_vlans = vlan_list(str(bridge.settings.get("vlans", ""))) or ()
     if tag is not None and not is_ovs and not is_ifupdown and (tag not in own_vlans or tag == own_vlan):
         reason = f"{bridge.name} itself is not a tagged member of VLAN {tag}, which is not modelled"

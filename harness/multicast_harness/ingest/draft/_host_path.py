@@ -47,6 +47,13 @@ class HostPath:
         bond = self.device.lags.get(self.layers[-1])
         return tuple(dict.fromkeys((*self.layers, *(bond.members if bond is not None else ()))))
 
+    @cached_property
+    def vlan_devices(self) -> tuple[VlanInterface, ...]:
+        """All VLAN interfaces of the host, including those that only a bridge's port list implies."""
+        ports = (port for bridge in self.device.bridges.values() for port in bridge.ports)
+        names = dict.fromkeys((*self.device.vlan_ifs, *self.device.routed, *ports))
+        return tuple(found for name in names if (found := vlan_interface(self.device, name)) is not None)
+
     def includes(self, name: str) -> bool:
         """Return whether an interface is on the path. systemd-networkd names interfaces by patterns."""
         if name in self.interfaces:

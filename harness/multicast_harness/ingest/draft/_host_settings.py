@@ -20,9 +20,9 @@ from multicast_harness.ingest.configs.base.model import (
     Value,
     VlanInterface,
 )
+from multicast_harness.ingest.draft._host_bridges import has_vlan_filter, host_bridge, snoops_per_vlan
 from multicast_harness.ingest.draft._host_path import HostPath
 from multicast_harness.ingest.draft.bonds import bond
-from multicast_harness.ingest.draft.bridges import attach_to_bridge
 from multicast_harness.ingest.draft.model import DraftNode
 
 _DEFAULTS: Mapping[str, Collection[Value]] = {
@@ -55,9 +55,13 @@ _DEFAULTS: Mapping[str, Collection[Value]] = {
 _CHECKED_ELSEWHERE = frozenset({"mtu", "vlans", "pvid", "vlan_mode", "other_addresses"})
 """``_host_assumptions`` checks these against the rest of the path."""
 _QUERIER_ONLY = frozenset({"query_use_ifaddr", "query_interval", "startup_interval", "startup_count"})
-_SNOOPING_ONLY = _QUERIER_ONLY | {
-    *("router", "igmp_version", "mld_version", "vlan_snooping", "hash_max", "membership_interval"),
+_BRIDGE_WIDE = _QUERIER_ONLY | {
+    *("router", "igmp_version", "mld_version", "membership_interval"),
     *("last_member_count", "last_member_interval", "max_response", "other_querier_interval"),
+}
+"""The settings that have no effect with ``mcast_vlan_snooping``, because each VLAN then has its own."""
+_SNOOPING_ONLY = _BRIDGE_WIDE | {
+    *("vlan_snooping", "hash_max"),
     *("fast_leave", "multicast_to_unicast", "max_groups", "flood_all", "flood_reports"),
 }
 _UNUSED_IN_MODE: Mapping[str, Collection[str]] = {
@@ -77,7 +81,7 @@ _REASONS = {
     "autostart": "{} is not started at boot, but the model assumes that it is up",
     "multicast": "multicast is disabled on {}, which is not modelled",
     "stp": "{} runs spanning tree, which is not modelled on hosts; BPDU guard would disable its port",
-    "vlan_snooping": "per-VLAN snooping on {} is not modelled; it disables the bridge-wide querier",
+    "vlan_snooping": "per-VLAN snooping on {} is ignored; it requires a VLAN-aware bridge on the uplink",
     "flood_unknown": "{} does not flood unregistered multicast, which is not modelled",
     "fail_mode": "{} forwards only the traffic that its OpenFlow rules allow, and they are not modelled",
     "vrf": "{} is in a VRF, which is not modelled",
@@ -123,17 +127,28 @@ def _of_bridge(path: HostPath, node: DraftNode, bridge: Bridge) -> Iterator[Assu
         without_effect |= _QUERIER_ONLY
     if path.way.address:
         without_effect.add("mld_version")  # the cluster uses IPv4
+    if snoops_per_vlan(bridge) and has_vlan_filter(path, bridge):
+        without_effect |= _BRIDGE_WIDE | {"vlan_snooping"}
+    if has_vlan_filter(path, bridge):
+        without_effect.add("default_pvid")
+    drafted = host_bridge(node, path) if bridge is path.way.bridge else None
+
+    def is_consumed(changed: Bridge) -> bool:
+        return (
+            drafted is not None and host_bridge(node, HostPath(replace(path.way, bridge=changed))) != drafted
+        )
+
     for port, options in bridge.port_options.items():
         if path.includes(port):
-            yield from _report(path, port, options, without_effect)
+            others = ((key, {**bridge.port_options, port: _without(options, key)}) for key in options)
+            consumed = {key for key, changed in others if is_consumed(replace(bridge, port_options=changed))}
+            yield from _report(path, port, options, without_effect | consumed)
     if bridge.snooping.is_on is False:
         without_effect.add("flood_unknown")
-    if bridge is path.way.bridge:
-        drafted = attach_to_bridge(node, path.way)
-        for key in bridge.settings:
-            changed = replace(bridge, settings=_without(bridge.settings, key))
-            if attach_to_bridge(node, replace(path.way, bridge=changed)) != drafted:
-                without_effect.add(key)
+    without_effect.add("query_use_ifaddr")  # a bridge without an address sends its queries from 0.0.0.0
+    for key in bridge.settings:
+        if is_consumed(replace(bridge, settings=_without(bridge.settings, key))):
+            without_effect.add(key)
     yield from _report(path, bridge.name, bridge.settings, without_effect)
 
 

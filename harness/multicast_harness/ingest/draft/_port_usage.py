@@ -14,7 +14,7 @@ SPARE = re.compile(
     re.IGNORECASE,
 )
 """Matches port descriptions that mark a port as unused."""
-KNOWN_MODES = frozenset({"default", "access", "trunk", "member", "routed"})
+KNOWN_MODES = frozenset({"default", "access", "trunk", "member", "routed", "monitor"})
 """The port modes whose VLAN membership the importer can derive exactly."""
 
 
@@ -46,7 +46,7 @@ class Interface:
         """Whether the interface can forward tagged frames."""
         group = self.group
         is_implied = group.mode == "default" and group.vlan is None and bool(group.allowed)
-        return is_implied or group.mode not in {"default", "access", "member", "routed"}
+        return is_implied or group.mode not in {"default", "access", "member", "routed", "monitor"}
 
     @property
     def untagged(self) -> int:
@@ -55,7 +55,7 @@ class Interface:
 
     def forwards(self, vlan: int) -> bool:
         """Whether the interface is a member of a VLAN, tagged or untagged."""
-        if self.group.mode == "routed":
+        if self.group.mode in {"routed", "monitor"}:
             return False
         if not self.is_trunk:
             return vlan == self.untagged

@@ -89,9 +89,11 @@ def remove_invalid_values(
 ) -> Draft:
     """Return a draft without the optional values at the paths of some validation errors."""
     for path, message in errors.items():
+        if path[:1] == ("timeline",):  # the link that should fail is already disconnected
+            draft = replace(draft, tests_failover=False)
         repaired, value = _remove(draft, path)
         if repaired != draft:
-            text = "" if "firewall" in path else _cut(f"{path[-1]}: {_flow(value)}")
+            text = "" if {"firewall", "forward_firewall"} & set(path) else _cut(f"{path[-1]}: {_flow(value)}")
             file, line = locate(draft, path, configurations, text.partition(": ")[2])
             setting = ".".join(map(str, path[2:] if path[1] != "links" else path[1:]))
             reason = f"{setting} was left out of the scenario: {message}"
@@ -127,7 +129,7 @@ def _without_switch_setting(
     if key == "bond":
         bond, value = _pop_bond_option(switch.bond, rest)
         return replace(switch, bond=bond), value
-    if key == "vlans" and len(rest) < 2:
+    if key in {"vlans", "ports"} and len(rest) < 2:
         return switch, None
     settings, value = _pop(switch.settings, (key, *rest))
     return replace(switch, settings=settings), value

@@ -12,12 +12,13 @@ from multicast_harness._secrets import redact
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
+from multicast_harness.ingest.draft._cables import SwitchCables
+from multicast_harness.ingest.draft._host_bridges import HostBridge
+from multicast_harness.ingest.draft._port_index import PortIndex
+from multicast_harness.ingest.draft._switch_entries import SwitchTranscriber
 from multicast_harness.ingest.draft.attachment_points import AttachmentPoint
-from multicast_harness.ingest.draft.cabling import DiscoveredLinks
-from multicast_harness.ingest.draft.links import SwitchLinkEnd, switch_link_ends
 from multicast_harness.ingest.draft.model import DraftLink, DraftNode
 from multicast_harness.ingest.draft.names import base_name, to_scenario_name
-from multicast_harness.ingest.draft.static_ports import Neighbours
 from multicast_harness.ingest.draft.uplinks import Uplink
 from multicast_harness.ingest.outputs.base.text import Line
 
@@ -31,23 +32,32 @@ class Site:
 
     files: Sequence[Configuration]
     switches: Mapping[str, Configuration]
-    cables: DiscoveredLinks
+    index: PortIndex
+    cables: SwitchCables
     vlan: int | None
     nodes: Sequence[DraftNode]
+    """The nodes as they are attached to the switches, before they are moved behind their ``bridges``."""
     places: Mapping[str, Sequence[AttachmentPoint]]
     uplinks: Mapping[str, Uplink | None]
+    bridges: Mapping[str, HostBridge]
     links: Sequence[DraftLink]
-    neighbours: Mapping[str, Neighbours]
+    peers: Mapping[str, Mapping[str, str]]
+    """For each switch, the node or switch that each of its transcribed ports and LAGs leads to."""
+    matched_lags: Sequence[tuple[str, str]]
+    """The LAGs whose mode or members are unknown, and are assumed to match the far end."""
+    transcribers: Mapping[str, SwitchTranscriber]
 
-    @cached_property
-    def devices(self) -> dict[str, Device]:
+    @property
+    def devices(self) -> Mapping[str, Device]:
         """The parsed switches by name."""
-        return {name: configuration.device for name, configuration in self.switches.items()}
+        return self.index.devices
 
-    @cached_property
-    def link_ends(self) -> tuple[SwitchLinkEnd, ...]:
-        """The ports that are known to connect two switches."""
-        return tuple(switch_link_ends(self.devices, self.cables))
+    def unnamed_vlans(self, hosts: Sequence[DraftNode] = ()) -> set[tuple[str, int | None]]:
+        """Return the switches and VLANs that unknown ports use. A scenario requires these VLANs to exist."""
+        nodes = (*self.nodes, *hosts)
+        found = {(switch, node.vlan) for node in nodes for switch, port in node.ends if not port}
+        links = (link for link in self.links if link.vlan is not None or not any(link.ports))
+        return found | {(switch, self.vlan) for link in links for switch, port in link.ends if not port}
 
     @property
     def has_guesses(self) -> bool:

@@ -27,9 +27,11 @@ _PLATFORM_DEFAULTS = frozenset(
 _IMPORTED_KEYS = _PLATFORM_DEFAULTS | {
     *("profile", "mtu", "vlans", "name", "address", "querier", "mld"),
     *("router_ports", "fast_leave_ports", "static_groups"),
+    *("ports", "acls", "mlag_peer", "vlan_aware", "vlan_snooping", "forward_firewall", "host"),
+    *("state", "svi", "private", "acl_in", "acl_out", "storm_control", "refused_groups", "lines"),
 }
 """The settings of a switch or VLAN that an import can write. All others belong to the user."""
-_GROUPINGS = frozenset({"vlans", "mld", "static_groups"})
+_GROUPINGS = frozenset({"vlans", "mld", "static_groups", "ports", "acls", "refused_groups", "storm_control"})
 """Keys that only group other settings. In contrast, a VLAN or a querier has an effect even if it is empty."""
 
 
@@ -54,6 +56,8 @@ def digests(settings: Data, path: _Path = ()) -> Iterator[str]:
     """Yield a digest of each key and of each value in the settings that an import writes."""
     for key, value in settings.items():
         here = (*path, str(key))
+        if _is_source_line(here):
+            continue
         yield from (digest_of(repr(here)), _value_digest(here, value))
         yield from digests(mapping(value), here)
 
@@ -81,13 +85,18 @@ class _Merge:
         merged: dict[str, Any] = {}
         for key in {**new, **old}:
             here = (*path, key)
+            if _is_source_line(here):
+                merged |= {key: new[key]} if key in new else {}
+                continue
             if key in old and _belongs_to_user(here, old[key]):
                 merged[key] = old[key]
                 continue
             if key == "address" and self._moves_to_querier(path, old, new):
                 self.notes.append(f"{self._switch}.{'.'.join(here)}: moved {old[key]} to querier.address")
                 continue
-            before = {} if path == ("vlans",) and key in old and old[key] is None else old.get(key)
+            before = (
+                {} if path in {("vlans",), ("ports",)} and key in old and old[key] is None else old.get(key)
+            )
             if (value := self._value(here, before, new.get(key))) is not None:
                 merged[key] = value
         return merged
@@ -101,12 +110,14 @@ class _Merge:
     def _value(self, path: _Path, old: Any, new: Any) -> Any:
         if _is_same(old, new):
             return old
+        if path[0] == "acls" and old and new and _is_same(_without_lines(old), _without_lines(new)):
+            return new
         old_children, new_children = _children(path, old), _children(path, new)
         if old_children is not None and new_children is not None:
             merged = self.children(path, old_children, new_children)
             if _is_same(merged, old_children) and merged.keys() == old_children.keys():
                 return old
-            return merged or (True if path[-1] == "querier" else None if path[-1] in _GROUPINGS else {})
+            return merged or (True if path[-1] == "querier" else None if _is_grouping(path) else {})
         if self._was_imported(path, new):
             self._keep(path, old, new)
             return old
@@ -123,12 +134,12 @@ class _Merge:
 
     def _describe(self, path: _Path, old: Any, new: Any) -> str:
         if old is None:
-            return f"added {_flow(new)} from the configuration"
+            return f"added {_flow(_without_lines(new))} from the configuration"
         is_manual = self._previous is not None and not self._was_imported(path, old)
-        value = f"your value {_flow(old)}" if is_manual else _flow(old)
+        value = f"{'your value ' if is_manual else ''}{_flow(_without_lines(old))}"
         if new is None:
             return f"removed {value}, which the configuration does not set"
-        return f"replaced {value} with {_flow(new)} from the configuration"
+        return f"replaced {value} with {_flow(_without_lines(new))} from the configuration"
 
     def _keep(self, path: _Path, old: Any, new: Any) -> None:
         key = ".".join(path)
@@ -149,19 +160,36 @@ class _Merge:
         return setting in (*profile.unverified(), *profile.inherited())
 
 
+def _is_source_line(path: _Path) -> bool:
+    """Return whether a key only cites configuration lines. Every import replaces such keys."""
+    return path[-1] == "lines" and len(path) != 2
+
+
+def _without_lines(value: Any) -> Any:
+    if isinstance(value, Mapping):
+        return {key: _without_lines(item) for key, item in value.items() if key not in {"lines", "line"}}
+    return [_without_lines(item) for item in value] if isinstance(value, list | tuple) else value
+
+
 def _belongs_to_user(path: _Path, value: Any) -> bool:
     """Return whether a value is the user's own profile, or a setting that no import writes."""
     if path == ("profile",):
         return isinstance(value, str) and profiles.is_file(value)
+    if path[0] in {"ports", "acls"}:
+        return False
     is_setting = len(path) == 1 or path[-2] == "mld" or (len(path) == 3 and path[0] == "vlans")
     return is_setting and path[-1] not in _IMPORTED_KEYS
+
+
+def _is_grouping(path: _Path) -> bool:
+    return path[-1] in _GROUPINGS and (path[0] != "ports" or len(path) == 1)
 
 
 def _children(path: _Path, value: Any) -> Data | None:
     """Return the nested settings of a value, or None if the value must be merged as a whole."""
     if path == ("vlans",) and isinstance(value, list | tuple):
         return {str(number): {} for number in value}
-    if (value is None and path[-1] in _GROUPINGS) or (path[-1] == "querier" and normalized(value) == "on"):
+    if (value is None and _is_grouping(path)) or (path[-1] == "querier" and normalized(value) == "on"):
         return {}
     return value if isinstance(value, Mapping) else None
 
@@ -174,9 +202,9 @@ def _sets(value: Any) -> str:
     return (
         "does not set it"
         if value is None
-        else f"sets it to {_flow(normalized(value) or {})}".replace('"', "")
+        else f"sets it to {_flow(normalized(_without_lines(value)) or {})}".replace('"', "")
     )
 
 
 def _value_digest(path: _Path, value: Any) -> str:
-    return digest_of(json.dumps([path, normalized(value)], sort_keys=True))
+    return digest_of(json.dumps([path, normalized(_without_lines(value))], sort_keys=True))

@@ -16,6 +16,8 @@ from multicast_harness.scenario.source.reader import resolve
 
 KeyPath = tuple[str | int, ...]
 _LOADER: type = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+_LINKS = ("network", "links")
+"""The sequence whose items are updated in place, so that each keeps its comment."""
 _COMMENT = re.compile(r"#.*")
 _COMMENT_OR_INDICATOR = re.compile(r"#.*|([-?])")
 _COMMENT_OR_COMMA = re.compile(r"(#.*)|,")
@@ -154,6 +156,9 @@ class _Editor:
             return self._inline_comments(entry) + _flow(wanted)
         self._written[node] = wanted
         changes = _changes(node, wanted)
+        if path == _LINKS and changes and len(node.entries) == len(wanted):
+            pairs = zip(node.entries, wanted, strict=True)
+            changes = [_Change(old=entry, name=entry.name, wanted=item) for entry, item in pairs]
         if not changes:
             return self._text[node.start : node.end]
         return self._block(node, changes, path) if node.is_block else self._flow(node, changes, path)

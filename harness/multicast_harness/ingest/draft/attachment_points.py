@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness.ingest.configs.base.model import Device, Port
+from multicast_harness.ingest.draft._port_index import PortIndex
 from multicast_harness.ingest.draft.cabling import DiscoveredLinks
-from multicast_harness.ingest.draft.names import mentions
-from multicast_harness.ingest.draft.ports import DEFAULT_VLAN, active_switch_ports, vlan_of_host
+from multicast_harness.ingest.draft.ports import DEFAULT_VLAN, vlan_of_host
 from multicast_harness.ingest.draft.uplinks import Uplink
 
 
@@ -28,12 +28,34 @@ class AttachmentPoint:
     said: str = ""
     lacks_tag: bool = False
     """Whether the trunk carries the cluster's VLAN tagged while the node sends untagged frames."""
+    is_certain: bool = False
+    """Whether the link is known to carry the cluster's traffic, whatever the VLANs of the port."""
+
+    @property
+    def name(self) -> str:
+        """The name of the port or LAG, or an empty string if no configuration defines it."""
+        port = self.port or self.lag
+        return "" if port is None else port.name
+
+    @property
+    def is_down(self) -> bool:
+        """Whether the port or its LAG is shut down."""
+        return any(port is not None and port.is_down for port in (self.port, self.lag))
 
 
 def find_attachment_points(
-    devices: Mapping[str, Device], cables: DiscoveredLinks, vlan: int | None, names: Sequence[str]
+    devices: Mapping[str, Device],
+    cables: DiscoveredLinks,
+    vlan: int | None,
+    names: Sequence[str],
+    *,
+    index: PortIndex | None = None,
 ) -> tuple[AttachmentPoint, ...]:
-    """Return a node's switch ports, matched by name and address. Neighbour tables take precedence."""
+    """Return a node's switch ports, matched by name and address. Neighbour tables take precedence.
+
+    Ports that are shut down come last. Pass an ``index`` of the devices to look up several nodes.
+    """
+    index = index or PortIndex(devices)
     found: dict[tuple[str, str], AttachmentPoint] = {}
     groups: set[tuple[str, str]] = set()
     for place in _seen(devices, cables, vlan, names[0] or names[1]):
@@ -42,11 +64,11 @@ def find_attachment_points(
         other = found.get(key)  # both ends may list the same link, with different port names
         found[key] = place if other is None else replace(other, said=f"{other.said} {place.said}")
         groups |= {(place.switch, place.lag.name)} if place.lag is not None else set()
-    for place in _described(devices, cables, vlan, names):
+    for place in _described(index, cables, vlan, names):
         port = place.port or place.lag
         if port is not None and (place.switch, port.name) not in groups:
             found.setdefault((place.switch, port.name), place)
-    return tuple(found.values())
+    return tuple(sorted(found.values(), key=lambda place: place.is_down))
 
 
 def with_tags(place: AttachmentPoint, way: Uplink | None, vlan: int | None) -> AttachmentPoint:
@@ -89,23 +111,19 @@ def format_port_description(switch: str, port: Port) -> str:
 def _seen(
     devices: Mapping[str, Device], cables: DiscoveredLinks, vlan: int | None, name: str
 ) -> Iterator[AttachmentPoint]:
-    for link in cables.cables:
-        if link.there.name == name:
-            device, port = devices[link.here.name], link.here.port
-            yield _place(device, link.here.name, port, vlan, link.why, link.there.interface)
+    for link in cables.leading_to(name):
+        device, port = devices[link.here.name], link.here.port
+        yield _place(device, link.here.name, port, vlan, link.why, link.there.interface)
 
 
 def _described(
-    devices: Mapping[str, Device], cables: DiscoveredLinks, vlan: int | None, names: Sequence[str]
+    index: PortIndex, cables: DiscoveredLinks, vlan: int | None, names: Sequence[str]
 ) -> Iterator[AttachmentPoint]:
     """Yield the ports whose descriptions name a node, unless a neighbour table shows another device."""
-    for switch, device in devices.items():
-        for port in active_switch_ports(device):
-            is_named = any(name and mentions(port.description, name) for name in names)
-            if is_named and not cables.contradicts(switch, port, names[0] or names[1]):
-                yield _place(
-                    device, switch, port, vlan, format_port_description(switch, port), port.description
-                )
+    for switch, port, _ in index.naming(names):
+        if not cables.contradicts(switch, port, names[0] or names[1]):
+            why = format_port_description(switch, port)
+            yield _place(index.devices[switch], switch, port, vlan, why, port.description)
 
 
 def _place(

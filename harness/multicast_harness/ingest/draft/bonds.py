@@ -50,6 +50,8 @@ class DraftBond:
     why: str
     as_one: tuple[str, ...] = ()
     remarks: tuple[str, ...] = ()
+    ports: tuple[tuple[str, str], ...] = ()
+    """The switch and port of each member link. An unknown port is an empty string."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -58,6 +60,7 @@ class _MemberLink:
 
     place: AttachmentPoint
     interface: str = ""
+    port: str = ""
 
 
 def bond(
@@ -79,7 +82,8 @@ def bond(
     whys = [link.place.why for link in cables]
     if 0 < len(cables) < count:
         whys.append(GUESSED_BOND_MEMBERS)
-    ends = _ends(members, cables, guesses, count)
+    ports = _ends(members, cables, guesses, count)
+    ends = tuple(switch for switch, _ in ports)
     remarks = [] if own is None else list(_lag_mismatches(f"{own.name} on {name}", mode, cables))
     as_one = tuple(sorted(set(ends))) if mode in _HASHING_MODES and len(set(ends)) > 1 else ()
     return DraftBond(
@@ -89,19 +93,28 @@ def bond(
         as_one=as_one if cables else (),
         why="; ".join(dict.fromkeys(whys)),
         remarks=tuple(remarks),
+        ports=ports,
     )
 
 
 def _ends(
     members: Sequence[str], cables: Sequence[_MemberLink], guesses: Sequence[str], count: int
-) -> tuple[str, ...]:
-    """Return the switch of each link, in member order. Unknown links go to the first known switch."""
+) -> tuple[tuple[str, str], ...]:
+    """Return the switch and port of each link, in member order. Unknown links go to the first known switch.
+
+    A LAG whose members are missing from the input stands for all the links that are left.
+    """
     if not cables:
-        return tuple(guesses[number % len(guesses)] for number in range(count))
-    named = {link.interface: link.place.switch for link in cables if link.interface}
-    others = iter([link.place.switch for link in cables if not link.interface])
+        return tuple((guesses[number % len(guesses)], "") for number in range(count))
+    named: dict[str, tuple[str, str]] = {}
+    for link in (link for link in cables if link.interface):
+        named.setdefault(link.interface, (link.place.switch, link.port))
+    ends = ((link.place.switch, link.port) for link in cables)
+    others = iter([end for end in ends if not end[1] or end not in named.values()])
+    first = cables[0]
+    unknown = first.place.switch, first.port if first.place.lag and not first.place.lag.members else ""
     names = (*members, *("" for _ in range(count)))[:count]
-    return tuple(named.get(name) or next(others, cables[0].place.switch) for name in names)
+    return tuple(named.get(name) or next(others, unknown) for name in names)
 
 
 def _member_links(places: Sequence[AttachmentPoint], own: Port | None) -> Iterator[_MemberLink]:
@@ -111,11 +124,12 @@ def _member_links(places: Sequence[AttachmentPoint], own: Port | None) -> Iterat
     for place in found:
         if place.port is not None or place.lag is None:
             named = (name for name in members if mentions(place.said, name))
-            yield _MemberLink(place=place, interface=next(named, ""))
+            yield _MemberLink(place=place, interface=next(named, ""), port=place.name)
     groups = {(place.switch, place.lag.name): (place, place.lag) for place in found if place.lag is not None}
     for place, lag in groups.values():
-        known = sum(other.lag is lag and other.port is not None for other in found)
-        yield from (_MemberLink(place=place) for _ in range(max(1, len(lag.members)) - known))
+        known = {other.name for other in found if other.lag is lag}
+        others = [name for name in lag.members if name not in known] if lag.members else [lag.name]
+        yield from (_MemberLink(place=place, port=name) for name in others)
 
 
 def _bond_places(places: Sequence[AttachmentPoint], own: Port) -> Sequence[AttachmentPoint]:

@@ -1,4 +1,4 @@
-"""Drafts host bridges, as used by Proxmox VE. A node with a snooping bridge is attached to that bridge."""
+"""The multicast settings of host bridges, and their form in the outline of a draft."""
 
 from __future__ import annotations
 
@@ -24,12 +24,13 @@ def attach_to_bridge(
 ) -> tuple[DraftNode, DraftSwitch | None, DraftLink | None]:
     """Move a node behind its own snooping bridge, and return the node, the bridge and the uplink.
 
-    The bridge and the link are None if the node has no such bridge. The link is also None for a bond.
+    The bridge has no VLANs and no named ports. The bridge and the link are None if the node has no such
+    bridge. The link is also None for a bond.
     """
     bridge = way.bridge if way is not None else None
     if way is None or bridge is None or bridge.snooping.is_on is False:
         return node, None, None
-    name = f"{node.name}-{re.sub(r'[^A-Za-z0-9-]', '-', bridge.name)}"
+    name = _bridge_name(node, bridge)
     bond = dict(node.bond)
     if bond and node.vlan is not None:
         bond["on"] = tuple(f"{switch}.{node.vlan}" for switch in connected_switches(node))
@@ -49,8 +50,11 @@ def attach_to_bridge(
 
 def connected_switches(node: DraftNode) -> tuple[str, ...]:
     """Return the switches that a node is connected to."""
-    on = node.bond.get("on")
-    return tuple(map(str, on)) if isinstance(on, tuple) else (node.on,)
+    return tuple(switch for switch, _ in node.ends)
+
+
+def _bridge_name(node: DraftNode, bridge: Bridge) -> str:
+    return f"{node.name}-{re.sub(r'[^A-Za-z0-9-]', '-', bridge.name)}"
 
 
 def _settings(bridge: Bridge, address: str) -> dict[str, ScenarioValue]:
@@ -61,7 +65,7 @@ def _settings(bridge: Bridge, address: str) -> dict[str, ScenarioValue]:
         found["membership_interval"] = _seconds(bridge.settings, "membership_interval")
     if bridge.querier is State.ENABLED:
         querier: dict[str, ScenarioValue] = {}
-        if bridge.settings.get("query_use_ifaddr") and address:
+        if bridge.settings.get("query_use_ifaddr") and address[:1].isdigit() and ":" not in address:
             querier["address"] = address
         querier |= {
             key: _seconds(bridge.settings, name) for name, key in _SECONDS.items() if name in bridge.settings

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from multicast_harness.ingest.configs.base.model import Device, Port
 from multicast_harness.ingest.draft.evidence import Neighbour
@@ -43,17 +43,30 @@ class DiscoveredLinks:
 
     cables: tuple[DiscoveredLink, ...] = ()
     known: frozenset[str] = frozenset()
+    _by_port: dict[tuple[str, str], list[tuple[int, str]]] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+    _by_device: dict[str, list[DiscoveredLink]] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+
+    def __post_init__(self) -> None:
+        """Index the links by port and by the device at their far end."""
+        for position, link in enumerate(self.cables):
+            self._by_device.setdefault(link.there.name, []).append(link)
+            for end, other in ((link.here, link.there), (link.there, link.here)):
+                for name in {end.port.name, end.port.lag} - {""} if end.port is not None else ():
+                    self._by_port.setdefault((end.name, name), []).append((position, other.name))
 
     def at(self, switch: str, port: Port) -> tuple[str, ...]:
         """Return the devices connected to a port or to another member of its LAG."""
-        names = {port.name, port.lag, *port.members} - {""}
-        ends = ((link.here, link.there) for link in self.cables)
-        return tuple(
-            other.name
-            for pair in ends
-            for end, other in (pair, pair[::-1])
-            if end.name == switch and end.port is not None and {end.port.name, end.port.lag} & names
-        )
+        names = (port.name, port.lag, *port.members)
+        found = {entry for name in names for entry in self._by_port.get((switch, name), ())}
+        return tuple(name for _, name in sorted(found))
+
+    def leading_to(self, name: str) -> Sequence[DiscoveredLink]:
+        """Return the links from a switch to a device."""
+        return self._by_device.get(name, ())
 
     def contradicts(self, switch: str, port: Port, name: str) -> bool:
         """Return whether a port is connected to a known device, but not to the device ``name``."""

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from multicast_harness.ingest.configs.base.model import Device, Port
+from multicast_harness.ingest.draft._port_index import PortIndex
 from multicast_harness.ingest.draft.attachment_points import format_port_description
 from multicast_harness.ingest.draft.cabling import DiscoveredLinks
 from multicast_harness.ingest.draft.model import DraftLink
 from multicast_harness.ingest.draft.mtus import link_mtus
-from multicast_harness.ingest.draft.names import mentions
 from multicast_harness.ingest.draft.ports import carries
 
 
@@ -25,10 +25,16 @@ class SwitchLinkEnd:
     why: str
 
 
-def links(devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLinks) -> Iterator[DraftLink]:
-    """Yield the known links, and guess a chain of links for the remaining switches."""
+def links(
+    devices: Mapping[str, Device],
+    vlan: int | None,
+    cables: DiscoveredLinks,
+    *,
+    index: PortIndex | None = None,
+) -> Iterator[DraftLink]:
+    """Yield one link without port names for each connected pair of switches, and a chain for the others."""
     found: dict[frozenset[str], list[SwitchLinkEnd]] = {}
-    for end in switch_link_ends(devices, cables):
+    for end in switch_link_ends(devices, cables, index=index):
         found.setdefault(frozenset((end.switch, end.other)), []).append(end)
     for ends in found.values():
         yield _draft_link(devices, ends, vlan)
@@ -38,11 +44,17 @@ def links(devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLin
             yield DraftLink(between=(here, there))
 
 
-def remarks(devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLinks) -> Iterator[str]:
+def remarks(
+    devices: Mapping[str, Device],
+    vlan: int | None,
+    cables: DiscoveredLinks,
+    *,
+    index: PortIndex | None = None,
+) -> Iterator[str]:
     """Yield a remark for each trunk between switches that does not carry the cluster's VLAN."""
     found = (
         f"{end.port.name} on {end.switch} connects to {end.other} but does not carry VLAN {vlan}"
-        for end in switch_link_ends(devices, cables)
+        for end in switch_link_ends(devices, cables, index=index)
         if end.port is not None and not _passes(devices, end, vlan)
     )
     yield from dict.fromkeys(found)
@@ -76,24 +88,19 @@ def _carried(devices: Mapping[str, Device], ends: Sequence[SwitchLinkEnd]) -> tu
     return ()
 
 
-def switch_link_ends(devices: Mapping[str, Device], cables: DiscoveredLinks) -> Iterator[SwitchLinkEnd]:
+def switch_link_ends(
+    devices: Mapping[str, Device], cables: DiscoveredLinks, *, index: PortIndex | None = None
+) -> Iterator[SwitchLinkEnd]:
     """Yield the link ends from neighbour tables, then those from descriptions that no table contradicts."""
     for link in cables.cables:
         if link.there.name in devices:
             for here, there in ((link.here, link.there), (link.there, link.here)):
                 port = _group(devices[here.name], here.port)
                 yield SwitchLinkEnd(switch=here.name, other=there.name, port=port, why=link.why)
-    for switch, device in devices.items():
-        for port in (*device.lags.values(), *device.ports.values()):
-            for other in devices:
-                is_named = other != switch and mentions(port.description, other)
-                if is_named and not cables.contradicts(switch, port, other):
-                    yield SwitchLinkEnd(
-                        switch=switch,
-                        other=other,
-                        port=_group(device, port),
-                        why=format_port_description(switch, port),
-                    )
+    for switch, port, other in (index or PortIndex(devices)).naming(devices):
+        if other != switch and not cables.contradicts(switch, port, other):
+            why = format_port_description(switch, port)
+            yield SwitchLinkEnd(switch=switch, other=other, port=_group(devices[switch], port), why=why)
 
 
 def _group(device: Device, port: Port | None) -> Port | None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from functools import lru_cache
 
 from multicast_harness._secrets import redact
 from multicast_harness.ingest.configs.base.model import Device, Port
@@ -16,6 +17,7 @@ _DEFAULT_HOST_NAME = re.compile(r"switch|router|localhost|console|", re.IGNORECA
 """Matches the default prompt names of devices that have no host name."""
 
 
+@lru_cache(maxsize=4096)
 def to_scenario_name(text: str) -> str:
     """Convert text to a valid scenario name. Return an empty string if nothing remains."""
     if (assignment := _ASSIGNMENT.search(text)) is not None and redact(text) != text:

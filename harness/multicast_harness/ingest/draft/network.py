@@ -1,31 +1,47 @@
 """Builds a draft of the network around the cluster's VLAN.
 
 Links are taken from neighbour tables first and from port descriptions second. A device name in a description
-is assumed to be the device at the other end. Anything that the input does not specify is guessed and marked
-as a guess in the draft.
+is assumed to be the device at the other end. The ports at the ends of these links are transcribed as they are
+configured, and the planner derives the broadcast domains. Anything that the input does not specify is guessed
+and marked as a guess in the draft.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import chain
 
 from multicast_harness.assumptions import Assumption
 from multicast_harness.ingest.configs.base.model import STANDARD_MTU
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft import mtus
+from multicast_harness.ingest.draft._cables import SwitchCables, match_unknown_lags, mlag_peers
+from multicast_harness.ingest.draft._earlier_cabling import carried_over, node_cables
 from multicast_harness.ingest.draft._guesses import guesses
 from multicast_harness.ingest.draft._host_assumptions import host_assumptions
+from multicast_harness.ingest.draft._host_bridges import HostBridge, host_bridge, is_transparent
+from multicast_harness.ingest.draft._host_path import HostPath
+from multicast_harness.ingest.draft._port_index import PortIndex, untagged_vlan
 from multicast_harness.ingest.draft._site import Site, named_switches
 from multicast_harness.ingest.draft._switch_assumptions import switch_assumptions
+from multicast_harness.ingest.draft._switch_entries import SwitchTranscriber
+from multicast_harness.ingest.draft._vlan_selection import (
+    bridged_vlans,
+    configured_vlans,
+    group_remarks,
+    joined_vlans,
+)
 from multicast_harness.ingest.draft.addresses import subnet_of, switch_addresses, with_addresses
-from multicast_harness.ingest.draft.attachment_points import find_attachment_points
+from multicast_harness.ingest.draft.attachment_points import AttachmentPoint, find_attachment_points
 from multicast_harness.ingest.draft.bridges import attach_to_bridge
 from multicast_harness.ingest.draft.cabling import discover_links, unattributed_table_remarks
 from multicast_harness.ingest.draft.evidence import Evidence
 from multicast_harness.ingest.draft.firewalls import firewall_assumptions, with_firewalls
 from multicast_harness.ingest.draft.links import links, remarks, switch_link_ends
-from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch, ScenarioValue
+from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch, ScenarioValue, _Cabling
 from multicast_harness.ingest.draft.nodes import (
+    NodeIdentity,
     address_of,
     attach_nodes,
     free_ports,
@@ -34,8 +50,6 @@ from multicast_harness.ingest.draft.nodes import (
     named_nodes,
     node_name,
 )
-from multicast_harness.ingest.draft.static_ports import NO_NEIGHBOURS, Neighbours, neighbours
-from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.ingest.draft.uplinks import is_host, uplink
 from multicast_harness.ingest.draft.vlan import cluster_vlan
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
@@ -44,154 +58,268 @@ _ONLY_SWITCH = "sw1"
 _NOT_GIVEN = "placeholder, because no switch configuration was given; run mcast profiles to list platforms"
 
 
-def draft(
+def draft(  # noqa: PLR0913  the first six parameters are released
     found: Sequence[Configuration],
     cluster: ClusterConfig | None = None,
     cluster_text: str = "",
     vlan: int | None = None,
     evidence: Evidence | None = None,
     also: Iterable[int] = (),
+    *,
+    cabling: _Cabling | None = None,
+    hosts: Sequence[DraftNode] = (),
+    ports: Iterable[tuple[str, str]] = (),
+    complete: bool = False,
 ) -> Draft:
     """Draft the network around the cluster's VLAN, which is detected unless ``vlan`` is given.
 
     ``evidence`` is the data from the accompanying command output. ``also`` lists further VLANs to include.
+    ``cabling`` is that of the draft of an earlier state, and applies unless the input contradicts it.
+    ``hosts`` are further nodes, on switch ports or on host bridges, and ``ports`` are further switch ports in
+    use. If ``complete`` is true, the switches have all of their ports and VLANs instead of only those that
+    can affect the nodes.
     """
-    evidence = evidence or Evidence()
-    switches = named_switches(found)
-    devices = {name: switch.device for name, switch in switches.items()}
-    hosts = [configuration for configuration in found if is_host(configuration)]
-    known = known_nodes(hosts, cluster)
-    cables = discover_links(devices, evidence.neighbours, known)
-    number, why = (
-        (vlan, "selected by you") if vlan is not None else cluster_vlan(devices, hosts, cables, known)
-    )
-    number = number if devices else None
-    named = named_nodes(devices, hosts, cluster, number, cables)
-    subnet = subnet_of(found, number, map(address_of, named))
-    ways = {node_name(node): uplink(hosts, node[0], address_of(node), subnet) for node in named}
-    subnet = subnet or subnet_of(found, number, (way.address for way in ways.values() if way is not None))
-    spots = {node_name(node): find_attachment_points(devices, cables, number, node) for node in named}
-    free = free_ports(devices, number, cables, sum(not spot for spot in spots.values())) or (_ONLY_SWITCH,)
-    plugged, about_cables = attach_nodes(named, ways, spots, free, number, subnet)
-    plugged = tuple(mtus.with_mtus(plugged, ways, spots, devices))
-    nodes, about_rules = with_firewalls(
-        with_addresses(plugged, found, number, subnet), evidence.rules, interfaces_of(plugged, ways)
-    )
-    joined = tuple(links(devices, number, cables))
-    vlans = {
-        number,
-        *also,
-        *(node.vlan for node in nodes),
-        *(vlan for link in joined for vlan in link.vlans or ()),
-    }
-    placed = [attach_to_bridge(node, ways[node.name]) for node in nodes]
-    own = switch_addresses(devices, number, subnet)
-    seen = [
-        (node, bridge.name if bridge else node.name)
-        for node, (_, bridge, _) in zip(nodes, placed, strict=True)
-    ]
-    there = neighbours(number, seen, spots, switch_link_ends(devices, cables), joined)
-    site = Site(
-        switches=switches,
-        cables=cables,
-        vlan=number,
-        nodes=nodes,
-        places=spots,
-        uplinks=ways,
-        links=joined,
-        neighbours=there,
-        files=tuple(found),
-    )
-    bridged = [name for name, way in ways.items() if way is not None and way.bridge is not None]
-    assumptions = (
-        *switch_assumptions(site),
-        *_host_assumptions(site, subnet),
-        *firewall_assumptions(nodes, evidence.rules, interfaces_of(plugged, ways), bridged=bridged),
-        *guesses(site, why, evidence.neighbours),
-    )
-    return Draft(
-        vlan=number,
-        why_vlan=why,
-        subnet=subnet,
+    placement = _Placement(found, cluster, vlan, evidence or Evidence(), cabling or _Cabling())
+    site = placement.site(hosts, ports)
+    bridges = list(site.bridges.values())
+    vlans = {site.vlan, *also, *(node.vlan for node in (*site.nodes, *hosts))}
+    vlans |= {*joined_vlans(site.index, site.links), *_untagged_vlans(site, hosts)}
+    listed = {number for number in vlans if number is not None}
+    groups = bridged_vlans(site.index, site.transcribers, bridges, listed)
+    listed |= groups.keys()
+    if complete:
+        listed = listed.union(*map(configured_vlans, site.devices.values()), *_access_vlans(site))
+    declared = (device.vlans.get(number) for device in site.devices.values() for number in tuple(listed))
+    listed |= {found.primary for found in declared if found is not None and found.primary is not None}
+    drafted = Draft(
+        vlan=site.vlan,
+        why_vlan=placement.why_vlan,
+        subnet=placement.subnet,
         switches=(
-            *(
-                DraftSwitch(
-                    name=name,
-                    title=switch.platform.title,
-                    settings=_settings(switch, number, vlans, own, nodes, there.get(name, NO_NEIGHBOURS)),
-                )
-                for name, switch in switches.items()
-            ),
-            *(() if switches else (_unknown(nodes),)),
-            *(bridge for _, bridge, _ in placed if bridge is not None),
+            *_switches(site, listed, hosts, complete),
+            *(bridge.with_vlans(listed) for bridge in bridges),
         ),
-        nodes=tuple(node for node, _, _ in placed),
-        links=(*joined, *(link for _, _, link in placed if link is not None)),
+        nodes=(*(site.bridges[n.name].node if n.name in site.bridges else n for n in site.nodes), *hosts),
+        links=(*site.links, *(bridge.link for bridge in bridges if bridge.link is not None)),
         cluster=cluster_text,
-        remarks=(
-            *remarks(devices, number, cables),
-            *unattributed_table_remarks(devices, evidence.neighbours),
-            *about_cables,
-            *about_rules,
-            *mtus.remarks(plugged, ways),
-        ),
-        assumptions=tuple(dict.fromkeys(assumptions)),
+        remarks=(*placement.remarks(), *group_remarks(groups)),
+        assumptions=tuple(dict.fromkeys(placement.assumptions(site, {*groups, *chain(*groups.values())}))),
+        vlan_groups={number: others for number, others in groups.items() if others},
+        cabling=placement.cabling(site),
     )
+    return replace(drafted, outline=placement.outline(drafted))
 
 
-def _host_assumptions(site: Site, subnet: str) -> Iterator[Assumption]:
-    for node in site.nodes:
-        if (way := site.uplinks[node.name]) is not None:
-            ports = (place.lag or place.port for place in site.places[node.name] if place.vlan == node.vlan)
-            is_on_trunk = any(port is not None and port.mode == "trunk" for port in ports)
-            yield from host_assumptions(node, way, site.vlan, subnet=subnet, is_on_trunk=is_on_trunk)
+class _Placement:
+    """Identifies the cluster's VLAN, subnet and nodes, and attaches the nodes to their switch ports."""
+
+    def __init__(
+        self,
+        found: Sequence[Configuration],
+        cluster: ClusterConfig | None,
+        vlan: int | None,
+        evidence: Evidence,
+        earlier: _Cabling,
+    ) -> None:
+        self._found, self._evidence, self._earlier = found, evidence, earlier
+        self._switches = named_switches(found)
+        self._devices = devices = {name: switch.device for name, switch in self._switches.items()}
+        self._index = PortIndex(devices)
+        hosts = [configuration for configuration in found if is_host(configuration)]
+        known = known_nodes(hosts, cluster)
+        self._cables = discover_links(devices, evidence.neighbours, known)
+        detected, self.why_vlan = (
+            (vlan, "selected by you")
+            if vlan is not None
+            else cluster_vlan(devices, hosts, self._cables, known)
+        )
+        number = detected if devices else None
+        is_listed = cluster is not None and bool(cluster.nodes)
+        named = () if is_listed else earlier.nodes
+        self._named = named or named_nodes(devices, hosts, cluster, number, self._cables)
+        subnet = subnet_of(found, number, map(address_of, self._named))
+        self._ways = {
+            node_name(node): uplink(hosts, node[0], address_of(node), subnet) for node in self._named
+        }
+        self._paths = {name: HostPath(way) for name, way in self._ways.items() if way is not None}
+        self.subnet = subnet or subnet_of(found, number, (path.way.address for path in self._paths.values()))
+        self._vlan = detected if any(map(_tags_above_bridge, self._paths.values())) else number
+        self._spots = {node_name(node): self._attachment_points(node) for node in self._named}
+        self._nodes, self._node_remarks = self._attach(self._index)
+
+    def site(self, hosts: Sequence[DraftNode], ports: Iterable[tuple[str, str]]) -> Site:
+        """Return the nodes, bridges and links with their switch ports, including further ones."""
+        index, ends = self._index, tuple(switch_link_ends(self._devices, self._cables, index=self._index))
+        taken = [end for node in self._nodes for end in node.ends]
+        cables = SwitchCables(index, self._vlan, self._cables, ends, self._earlier.switch_cables, taken)
+        joined = cables.links()
+        peers: dict[str, dict[str, str]] = {name: {} for name in self._switches}
+        uses = [(end, node.name) for node in (*self._nodes, *hosts) for end in node.ends]
+        uses += [use for link in joined for use in zip(link.ends, link.between[::-1], strict=True)]
+        uses += [(end, "") for end in ports]
+        for (switch, port), peer in uses:
+            if port and switch in peers:
+                peers[switch].setdefault(index.group(switch, port).name, peer)
+        matched = tuple(match_unknown_lags(index, self._nodes, joined))
+        addresses, pairs = switch_addresses(self._devices, self._vlan, self.subnet), mlag_peers(index)
+        return Site(
+            files=tuple(self._found),
+            switches=self._switches,
+            index=index,
+            cables=cables,
+            vlan=self._vlan,
+            nodes=self._nodes,
+            places=self._spots,
+            uplinks=self._ways,
+            bridges=dict(self._bridges()),
+            links=joined,
+            peers=peers,
+            matched_lags=matched,
+            transcribers={
+                name: SwitchTranscriber(
+                    name=name,
+                    configuration=configuration,
+                    index=index,
+                    connected=peers[name],
+                    addresses=addresses,
+                    cluster_vlan=self._vlan,
+                    mlag_peer=pairs.get(name, ""),
+                )
+                for name, configuration in self._switches.items()
+            },
+        )
+
+    def remarks(self) -> Iterator[str]:
+        """Yield the comments for the top of the scenario file."""
+        yield from remarks(self._devices, self._vlan, self._cables, index=self._index)
+        yield from unattributed_table_remarks(self._devices, self._evidence.neighbours)
+        yield from self._node_remarks
+        yield from mtus.remarks(self._nodes, self._ways)
+
+    def assumptions(self, site: Site, other_vlans: Collection[int]) -> Iterator[Assumption]:
+        """Yield the input that the draft ignores, guesses or approximates."""
+        yield from switch_assumptions(site, other_vlans)
+        for node in site.nodes:
+            if (way := self._ways[node.name]) is not None:
+                yield from host_assumptions(node, way, site.vlan, subnet=self.subnet)
+        bridged = [name for name, path in self._paths.items() if path.way.bridge is not None]
+        interfaces = interfaces_of([node for node in site.nodes if not node.has_made_up_address], self._ways)
+        yield from firewall_assumptions(site.nodes, self._evidence.rules, interfaces, bridged=bridged)
+        yield from guesses(site, self.why_vlan, self._evidence.neighbours)
+
+    def cabling(self, site: Site) -> _Cabling:
+        """Return the cabling, for the draft of a later state."""
+        return _Cabling(
+            nodes=tuple(self._named),
+            node_cables={n.name: tuple(node_cables(self._spots[n.name], n.ends)) for n in site.nodes},
+            tags={node.name: node.tagged for node in site.nodes if node.why},
+            guesses={node.name: node.on for node in site.nodes if not node.why},
+            switch_cables=tuple(site.cables.cables),
+        )
+
+    def outline(self, drafted: Draft) -> Draft:
+        """Return the nodes, links and host bridges of a draft without port names."""
+        placed = [attach_to_bridge(node, self._ways[node.name]) for node in self._attach(None)[0]]
+        between_switches = links(self._devices, self._vlan, self._cables, index=self._index)
+        return replace(
+            drafted,
+            switches=(
+                *(
+                    switch
+                    for switch in drafted.switches
+                    if switch.name in self._switches or not switch.is_read
+                ),
+                *(bridge for _, bridge, _ in placed if bridge is not None),
+            ),
+            nodes=tuple(node for node, _, _ in placed),
+            links=(*between_switches, *(link for _, _, link in placed if link is not None)),
+        )
+
+    def _attachment_points(self, node: NodeIdentity) -> tuple[AttachmentPoint, ...]:
+        found = find_attachment_points(self._devices, self._cables, self._vlan, node, index=self._index)
+        earlier = self._earlier.node_cables.get(node_name(node), ())
+        name = node[0] or node[1]
+        return carried_over(
+            earlier, found, node=name, index=self._index, discovered=self._cables, vlan=self._vlan
+        )
+
+    def _attach(self, index: PortIndex | None) -> tuple[tuple[DraftNode, ...], tuple[str, ...]]:
+        """Return the nodes with their addresses and firewalls, and remarks. An ``index`` names the ports."""
+        unplaced = [name for name, spots in self._spots.items() if not spots]
+        guessed = [self._earlier.guesses.get(name, "") for name in unplaced]
+        if not guessed or not self._devices.keys() >= set(guessed):
+            guessed = list(free_ports(self._devices, self._vlan, self._cables, len(unplaced))) or [
+                _ONLY_SWITCH
+            ]
+        nodes, about_cables = attach_nodes(
+            self._named,
+            self._ways,
+            self._spots,
+            guessed,
+            self._vlan,
+            self.subnet,
+            index=index,
+            tags=self._earlier.tags,
+        )
+        nodes = tuple(mtus.with_mtus(nodes, self._ways, self._spots, self._devices))
+        addressed = with_addresses(nodes, self._found, self._vlan, self.subnet)
+        nodes, about_rules = with_firewalls(addressed, self._evidence.rules, interfaces_of(nodes, self._ways))
+        return nodes, (*about_cables, *about_rules)
+
+    def _bridges(self) -> Iterator[tuple[str, HostBridge]]:
+        for node in (node for node in self._nodes if node.name in self._paths):
+            bridge = host_bridge(node, self._paths[node.name], is_on_trunk=self._is_on_trunk(node))
+            if bridge is not None:
+                yield node.name, bridge
+
+    def _is_on_trunk(self, node: DraftNode) -> bool:
+        return any(self._index.group(*end).mode == "trunk" for end in node.ends)
 
 
-def _unknown(nodes: Sequence[DraftNode]) -> DraftSwitch:
+def _tags_above_bridge(path: HostPath) -> bool:
+    """Return whether the cluster's frames cross a Linux bridge with a tag."""
+    return path.way.vlan is not None and path.way.bridge is not None and is_transparent(path, path.way.bridge)
+
+
+def _untagged_vlans(site: Site, hosts: Sequence[DraftNode]) -> Iterator[int | None]:
+    """Yield the VLANs in which the untagged frames of hosts and of their bridges arrive."""
+    nodes = (node for node in (*site.nodes, *hosts) if not node.tagged)
+    yield from (untagged_vlan(site.index.group(*end)) for node in nodes for end in node.ends if end[1])
+    for switch, peers in site.peers.items():
+        yield from (site.index.port(switch, port).vlan for port, peer in peers.items() if not peer)
+
+
+def _access_vlans(site: Site) -> Iterator[set[int]]:
+    for switch in site.switches:
+        yield {vlan for port in site.index.ports(switch).values() if (vlan := untagged_vlan(port))}
+
+
+def _switches(
+    site: Site, vlans: set[int], hosts: Sequence[DraftNode], complete: bool
+) -> Iterator[DraftSwitch]:
+    if not site.switches:
+        yield _placeholder(site.nodes, () if site.vlan is None else vlans)
+    required = site.unnamed_vlans(hosts)
+    used = (site.index.parsed(switch, port) for switch, peers in site.peers.items() for port in peers)
+    has_jumbo_ports = complete or any(port.mtu is not None for port in used)
+    for name, transcriber in site.transcribers.items():
+        device = site.devices[name]
+        existing = [vlan for vlan in vlans if device.has_vlan(vlan) is not False or (name, vlan) in required]
+        ports: Mapping[str, object] = site.peers[name]
+        if complete:
+            ports = {**ports, **{site.index.group(name, port).name: "" for port in site.index.ports(name)}}
+        mtu = mtus.switch_mtu(device, site.nodes)
+        if has_jumbo_ports and device.max_packet_size() != STANDARD_MTU:
+            mtu = device.max_packet_size()
+        settings = transcriber.entry(None if site.vlan is None else existing, ports, mtu)
+        yield DraftSwitch(name=name, title=site.switches[name].platform.title, settings=settings)
+
+
+def _placeholder(nodes: Sequence[DraftNode], vlans: Iterable[int]) -> DraftSwitch:
     """Return a placeholder for an unknown switch, with an MTU large enough for the nodes."""
     settings: dict[str, ScenarioValue] = {"profile": "class-c"}
     if (longest := max((node.mtu or 0 for node in nodes), default=0)) > STANDARD_MTU:
         settings["mtu"] = longest
+    if vlans:
+        settings["vlans"] = {str(number): {} for number in sorted(vlans)}
     return DraftSwitch(name=_ONLY_SWITCH, title=_NOT_GIVEN, settings=settings, is_read=False)
-
-
-def _settings(
-    switch: Configuration,
-    vlan: int | None,
-    vlans: set[int | None],
-    own: frozenset[str],
-    nodes: Sequence[DraftNode],
-    there: Neighbours,
-) -> dict[str, ScenarioValue]:
-    """Return the scenario entry of a switch, with its profile and the settings for each VLAN of the draft.
-
-    ``own`` are the addresses that the switch may be given. ``there`` maps its ports to the devices connected
-    in the cluster's VLAN.
-    """
-    found: dict[str, ScenarioValue] = {"profile": switch.platform.profile}
-    if (mtu := mtus.switch_mtu(switch.device, nodes)) is not None:
-        found["mtu"] = mtu
-    if vlan is None:
-        return found | vlan_settings(switch.device, None, there)
-    numbers = sorted(number for number in vlans if number is not None)
-    return found | {
-        "vlans": {
-            str(number): {
-                **_name(switch, number),
-                **{
-                    key: value
-                    for key, value in vlan_settings(
-                        switch.device, number, there if number == vlan else NO_NEIGHBOURS
-                    ).items()
-                    if key != "address" or value in own
-                },
-            }
-            for number in numbers
-        },
-    }
-
-
-def _name(switch: Configuration, vlan: int) -> dict[str, ScenarioValue]:
-    """Return the name setting of a VLAN if the platform's commands refer to VLANs by name."""
-    declared = switch.device.vlans.get(vlan)
-    return {"name": declared.name} if switch.platform.names_vlans and declared and declared.name else {}

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
+from multicast_harness.ingest.draft._port_index import PortIndex, untagged_vlan
 from multicast_harness.ingest.draft._port_usage import SPARE
 from multicast_harness.ingest.draft.attachment_points import (
     AttachmentPoint,
@@ -15,10 +16,10 @@ from multicast_harness.ingest.draft.attachment_points import (
     vlan_mismatch_warning,
     with_tags,
 )
-from multicast_harness.ingest.draft.bonds import bond, is_bond_port
+from multicast_harness.ingest.draft.bonds import _HASHING_MODES, bond, is_bond_port
 from multicast_harness.ingest.draft.cabling import DiscoveredLinks
 from multicast_harness.ingest.draft.model import DraftNode, ScenarioValue
-from multicast_harness.ingest.draft.names import join_names, to_scenario_name
+from multicast_harness.ingest.draft.names import join_names, mentions, to_scenario_name
 from multicast_harness.ingest.draft.ports import access_ports
 from multicast_harness.ingest.draft.uplinks import Uplink, is_in_subnet, possible_host_names
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
@@ -63,21 +64,26 @@ def attach_nodes(
     switches: Sequence[str],
     vlan: int | None,
     subnet: str,
+    *,
+    index: PortIndex | None = None,
+    tags: Mapping[str, bool] | None = None,
 ) -> tuple[tuple[DraftNode, ...], tuple[str, ...]]:
     """Attach the nodes to their switches, and return them with remarks about their links.
 
     ``ways`` and ``spots`` are keyed by node name. Nodes without a known port are distributed round-robin over
-    ``switches``.
+    ``switches``. With an ``index`` of the switches, the nodes name their ports. ``tags`` specifies which
+    nodes tag their frames if their own configuration is unknown.
     """
     found: list[DraftNode] = []
     remarks: dict[str, None] = {}
     as_one: dict[tuple[str, ...], list[str]] = {}
+    taken: set[tuple[str, str]] = set()
     turn = 0
     for identity in named:
         name = node_name(identity)
         way = ways[name]
         every = [with_tags(place, way, vlan) for place in spots[name]]
-        at = [place for place in every if place.vlan == vlan] or every
+        at = _cluster_links(every, way, vlan)
         own = way.address if way is not None and is_in_subnet(way.address, subnet) else ""
         others = (*switches[turn:], *switches[:turn])
         turn = turn if at else (turn + 1) % len(switches)
@@ -92,6 +98,14 @@ def attach_nodes(
             written: dict[str, ScenarioValue] = {"mode": bonded.mode, "on": bonded.ends, **bonded.settings}
             node = replace(node, on=bonded.ends[0], bond=written, why=bonded.why)
             remarks |= dict.fromkeys(bonded.remarks)
+        if index is not None:
+            ends = bonded.ports if bonded is not None else ((node.on, at[0].name if at else ""),)
+            groups = {(switch, index.group(switch, port).name) for switch, port in ends if port}
+            if not taken.isdisjoint(groups):  # for example, the uplink of a blade chassis
+                ends = tuple((switch, "") for switch, _ in ends)
+            taken |= groups
+            node = _on_ports(node, ends, index, way, vlan, (tags or {}).get(name))
+        if bonded is not None and not any(port for _, port in node.ends):
             as_one.setdefault(bonded.as_one, []).append(name)
         remarks |= dict.fromkeys(
             filter(None, (vlan_mismatch_warning(place, name, way, vlan) for place in at))
@@ -104,6 +118,59 @@ def attach_nodes(
         )
         found.append(node)
     return tuple(found), (*remarks, *_multi_chassis_remarks(as_one))
+
+
+def _cluster_links(
+    places: Sequence[AttachmentPoint], way: Uplink | None, vlan: int | None
+) -> Sequence[AttachmentPoint]:
+    """Return the ports that carry a node's cluster traffic, or all of its ports if none is in the VLAN.
+
+    A port outside the VLAN counts if it belongs to the same bond or multi-chassis LAG as one inside.
+    """
+    inside = [place for place in places if place.vlan == vlan or place.is_certain]
+    bond_names = () if way is None or way.bond is None else (way.bond.name, *way.bond.members)
+    if not bond_names and not all(place.is_down for place in inside):
+        inside = [place for place in inside if not place.is_down or place.lag or place.is_certain]
+    numbers = {place.lag.mlag for place in inside if place.lag is not None} - {None}
+    others = (
+        place
+        for place in places
+        if place not in inside
+        if any(mentions(place.said, name) for name in bond_names) or (place.lag and place.lag.mlag in numbers)
+    )
+    return [*inside, *others] if inside else places
+
+
+def _on_ports(
+    node: DraftNode,
+    ends: Sequence[tuple[str, str]],
+    index: PortIndex,
+    way: Uplink | None,
+    vlan: int | None,
+    was_tagged: bool | None,
+) -> DraftNode:
+    """Return a node that names its switch ports and tags its frames as its host does.
+
+    A node without a host configuration is assumed to match its port.
+    """
+    if node.bond.get("mode") in _HASHING_MODES and not all(port for _, port in ends):
+        ends = [(node.on, "")] * len(ends)
+    ports = [index.group(*end) for end in ends if end[1]]
+    if vlan is None:
+        tag = None
+    elif way is not None and (way.address or way.vlan is not None):
+        tag = way.vlan
+    elif was_tagged is not None:
+        tag = vlan if was_tagged else None
+    else:
+        tag = vlan if ports and ports[0].mode == "trunk" and ports[0].native != vlan else None
+    own_vlan = tag or (untagged_vlan(ports[0]) if ports and vlan is not None else None) or node.vlan
+    node = replace(node, vlan=own_vlan, tagged=tag is not None)
+    if not node.bond:
+        return replace(node, port=ends[0][1])
+    suffix = f".{own_vlan}" if ports and own_vlan and not tag else ""
+    on = tuple(f"{switch}:{port}" if port else f"{switch}{suffix}" for switch, port in ends)
+    return replace(node, on=ends[0][0], bond={**node.bond, "on": on})
 
 
 def _multi_chassis_remarks(found: Mapping[tuple[str, ...], Sequence[str]]) -> Iterator[str]:

@@ -29,7 +29,8 @@ def access_ports(device: Device) -> Iterator[Port]:
 def vlan_of_host(device: Device, port: Port, vlan: int | None) -> int | None:
     """Return the VLAN of a host on a port: the access VLAN, or the cluster's VLAN if a trunk carries it."""
     if port.mode != "trunk" and port.vlan is not None:
-        return port.vlan
+        secondary = device.vlans.get(port.vlan)
+        return vlan if vlan is not None and secondary is not None and secondary.primary == vlan else port.vlan
     if vlan is None or port.native == vlan or carries(device, port, vlan):
         return vlan if vlan is not None else port.native
     named = sorted({*device.vlans, *device.named})

@@ -50,7 +50,7 @@ def vlan_settings(
     querier = _querier(device, vlan)
     if querier is not None:
         found["querier"] = querier
-    if not isinstance(querier, dict) and (address := _address(device, vlan)):
+    if not (isinstance(querier, dict) and "address" in querier) and (address := _address(device, vlan)):
         found["address"] = address  # the source address if a querier is enabled later
     mld = _snooping(device.mld, vlan) | per_port_settings(device, device.mld, vlan, there)
     if (querier := _mld_querier(device, vlan)) is not None:
@@ -97,7 +97,8 @@ def _querier(device: Device, vlan: int | None) -> ScenarioValue | None:
         if "igmp_version" in svi.settings:
             querier["version"] = svi.settings["igmp_version"]
         return querier | _settings(svi.settings, _ROUTER_SETTINGS) or True
-    return _own_querier(own, str(own.settings.get("address", address)))
+    is_usable = svi is not None and not svi.is_down
+    return _own_querier(own, str(own.settings.get("address", address if is_usable else "")))
 
 
 def _mld_querier(device: Device, vlan: int | None) -> ScenarioValue | None:

@@ -7,14 +7,17 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from multicast_harness.ingest.draft._cluster_text import without_secrets
+from multicast_harness.ingest.draft.bonds import _HASHING_MODES
 from multicast_harness.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from multicast_harness.ingest.draft.names import join_names
 
 _PLAIN = re.compile(r"[A-Za-z0-9_./][A-Za-z0-9_./:@+-]*(?:(?<!:) [A-Za-z0-9_./(][A-Za-z0-9_./:@()-]*)*(?<!:)")
+_HAS_PORT = re.compile(r"^[^:]+:[^:]+$")
+"""Matches ``sw1:Gi1/0/1`` and ``sw1.cfg:20``, which some YAML parsers reject in flow style unless quoted."""
 _WORDS = frozenset({"on", "off", "yes", "no", "true", "false", "null", "y", "n"})
 _NUMBER = re.compile(r"[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?|0[xo][\da-f]+|\.inf|\.nan", re.IGNORECASE)
 _WHOLE_NUMBER = re.compile(r"0|[1-9][0-9]{0,9}")
-_VLAN = re.compile(r"\.\d+$")
+_TABLES = frozenset({"vlans", "ports", "acls"})
 _TRAFFIC = "totem"
 _FAILOVER_AT = "300s"
 _SPEED = 100
@@ -85,9 +88,28 @@ SWITCHES = "  switches:  # imported from the configurations; updated when you ru
 def switch_lines(switch: DraftSwitch) -> Iterator[str]:
     """Yield the lines of an entry of ``switches``, with its bond last."""
     yield f"    {_key(switch.name)}:  # {switch.title}"
-    yield from (f"      {key}: {_flow(value)}" for key, value in switch.settings.items())
+    for key, value in switch.settings.items():
+        yield from _setting_lines(key, value)
     if switch.bond:
         yield f"      bond: {_flow(switch.bond)}  # {switch.why or _GUESSED_BOND}"
+
+
+def _setting_lines(key: str, value: ScenarioValue) -> Iterator[str]:
+    is_short = key == "vlans" and isinstance(value, Mapping) and (len(value) == 1 or not any(value.values()))
+    if not isinstance(value, Mapping) or key not in _TABLES or is_short:
+        yield f"      {key}: {_flow(value)}"
+    else:
+        yield f"      {key}:"
+        yield from (line for name, entry in value.items() for line in _table_lines(name, entry))
+
+
+def _table_lines(name: str, entry: ScenarioValue) -> Iterator[str]:
+    """Yield a VLAN or a port on one line, or an ACL with one line for each of its entries."""
+    if isinstance(entry, tuple) and entry:
+        yield f"        {_key(name)}:"
+        yield from (f"          - {_flow(item)}" for item in entry)
+    else:
+        yield f"        {_key(name)}: {_flow(entry)}"
 
 
 def _nodes(nodes: tuple[DraftNode, ...]) -> Iterator[str]:
@@ -118,12 +140,17 @@ def node_lines(node: DraftNode) -> Iterator[str]:
 
 
 def _node_data(node: DraftNode) -> dict[str, ScenarioValue]:
-    settings: dict[str, ScenarioValue] = {"bond": node.bond} if node.bond else {"on": node.on}
-    if node.vlan is not None:
+    settings: dict[str, ScenarioValue] = (
+        {"bond": node.bond} if node.bond else {"on": _end(node.on, node.port)}
+    )
+    is_on_named_port = any(port for _, port in node.ends)
+    if node.vlan is not None and (node.tagged or not is_on_named_port):
         settings["vlan"] = node.vlan
+    if node.tagged and (is_on_named_port or not node.bond):
+        settings["tagged"] = True
     if node.address:
         settings["address"] = node.address
-    sizes = {"mtu": node.mtu, "port_mtu": node.port_mtu}
+    sizes = {"mtu": node.mtu, "port_mtu": None if is_on_named_port else node.port_mtu}
     return settings | {key: size for key, size in sizes.items() if size is not None}
 
 
@@ -141,14 +168,20 @@ def link_line(link: DraftLink) -> str:
     return f"    - {_flow(_link_data(link))}" + (f"  # {link.why}" if link.why else "")
 
 
+def _end(switch: str, port: str, vlan: int | None = None) -> str:
+    return f"{switch}:{port}" if port else switch if vlan is None else f"{switch}.{vlan}"
+
+
 def _link_data(link: DraftLink) -> ScenarioValue:
+    if any(link.ports):
+        return tuple(_end(switch, port, link.vlan) for switch, port in link.ends)
     settings = {"vlan": link.vlan, "vlans": link.vlans, "mtu": link.mtu}
     given: dict[str, ScenarioValue] = {key: value for key, value in settings.items() if value is not None}
     return {"between": link.between, **given} if given else link.between
 
 
 def _traffic(draft: Draft) -> Iterator[str]:
-    step = tuple(_failover_step(draft))
+    step = tuple(_failover_step(draft)) if draft.tests_failover else ()
     yield "traffic:"
     if not draft.cluster:
         yield f"  {_TRAFFIC}: {{group: 239.192.3.20}}"
@@ -171,12 +204,10 @@ def _traffic(draft: Draft) -> Iterator[str]:
 
 def _failover_step(draft: Draft) -> Iterator[str]:
     """Yield a failover step for the first bond that spans several switches, which it should survive."""
-    bonds = [(switch.name, switch.bond) for switch in draft.switches]
-    bonds += [(node.name, node.bond) for node in draft.nodes]
-    for name, bond in bonds:
-        on = bond.get("on")
-        ends = [_VLAN.sub("", str(end)) for end in on] if isinstance(on, tuple) else []
-        if len(set(ends)) > 1:
+    devices: tuple[DraftSwitch | DraftNode, ...] = (*draft.switches, *draft.nodes)
+    for device in devices:
+        name, bond, ends = device.name, device.bond, [switch for switch, _ in device.ends]
+        if len(set(ends)) > 1 and bond["mode"] not in _HASHING_MODES:
             carries = ends[int(str(bond.get("primary", "eno1")).removeprefix("eno")) - 1]
             if ends.count(carries) == 1:
                 yield "timeline:"
@@ -199,7 +230,12 @@ def _flow(value: ScenarioValue | None) -> str:
     if isinstance(value, int | float):
         return str(value)
     if isinstance(value, str):
-        is_plain = _PLAIN.fullmatch(value) and value.lower() not in _WORDS and not _NUMBER.fullmatch(value)
+        is_plain = (
+            _PLAIN.fullmatch(value)
+            and not _HAS_PORT.search(value)
+            and value.lower() not in _WORDS
+            and not _NUMBER.fullmatch(value)
+        )
         return value if is_plain else _UNPRINTABLE.sub("?", json.dumps(value, ensure_ascii=False))
     if isinstance(value, Mapping):
         return "{" + ", ".join(f"{_key(key)}: {_flow(item)}" for key, item in value.items()) + "}"

@@ -1,8 +1,8 @@
 """Re-import: updating the switches and assumptions of a scenario that the user may have edited.
 
-Names, nodes, links and expectations belong to the user after the first import. So do switches whose
-configuration is not given, the bond of a host's bridge, every VLAN of the file, and switch settings that the
-user has edited. Where these parts contradict the input, the scenario gets an assumption.
+Names, expectations and the switches to which nodes and links are connected belong to the user after the first
+import. So do switches whose configuration is not given, and settings and ports that the user has edited.
+Where these parts contradict the input, the scenario gets an assumption.
 """
 
 from __future__ import annotations
@@ -25,6 +25,13 @@ from multicast_harness.ingest.draft._import_record import (
     split_record,
     with_record,
 )
+from multicast_harness.ingest.draft._rewiring import (
+    RECORD_GROUP,
+    ends_in,
+    named_ports,
+    rewire,
+    wiring_digests,
+)
 from multicast_harness.ingest.draft._switch_merge import digests, merge_switch, record_group
 from multicast_harness.ingest.draft._yaml_edit import KeyPath, edited, normalized
 from multicast_harness.ingest.draft.model import NO_CLUSTER, Draft, DraftSwitch, ScenarioValue
@@ -32,8 +39,10 @@ from multicast_harness.ingest.draft.names import mentions
 from multicast_harness.ingest.draft.static_ports import restrict_to_devices
 from multicast_harness.ingest.draft.text import (
     _ASSUMPTIONS,
+    _OF_HOSTS,
     _assumption_lines,
     _joined,
+    _setting_lines,
     link_line,
     node_lines,
     switch_lines,
@@ -71,7 +80,9 @@ def _update(
     """Update a scenario. Raises ScenarioError if that is not possible without losing the user's edits."""
     text, record = split_record(_editable(before))
     scenario = mapping(source.to_data(source.parse(before, file)))
-    network = mapping(scenario.get("network"))
+    rewired = rewire(scenario, draft, record.get(RECORD_GROUP, set()))
+    original, wiring = scenario, wiring_digests(draft, record.get(RECORD_GROUP, set()))
+    scenario, network, draft = {**scenario, "network": rewired.network}, rewired.network, rewired.draft
     old = mapping(network.get("switches"))
     if not old:
         raise _error(
@@ -81,8 +92,8 @@ def _update(
     switches = dict(old)
     blocks: dict[KeyPath, Sequence[str]] = {}
     had = items(scenario.get("assumptions"))
-    compared = compare.differences(scenario, draft, with_rules)
-    changes: list[str] = []
+    compared = compare.differences(scenario, draft, with_rules) | rewired.conflicts
+    changes = rewired.notes
     imported: list[DraftSwitch] = []
     for switch in draft.switches:
         if switch.is_read or (switch.name not in old and _is_needed(switch, draft, old)):
@@ -97,8 +108,7 @@ def _update(
             else:
                 switches[switch.name] = {**fitted.settings, **({"bond": fitted.bond} if fitted.bond else {})}
                 changes.append(f"{switch.name}: added this switch")
-            lines = _joined(switch_lines(fitted)).split("\n")
-            blocks["network", "switches", switch.name] = [line.removeprefix("    ") for line in lines]
+            blocks |= _blocks(fitted)
 
     differences = [_difference(file, subject, reason) for subject, reason in compared.items() if reason]
     assumptions = [
@@ -119,8 +129,8 @@ def _update(
         text = text.replace(_ASSUMPTIONS.partition("  ")[2] + "\n", "")
     if not record:
         changes += _removed_assumptions(had, entries)
-    if record or normalized(wanted) != normalized(scenario):  # an up-to-date file gets no record
-        text = with_record(text, new_record | _switch_record(imported))
+    if record or normalized(wanted) != normalized(original):  # an up-to-date file gets no record
+        text = with_record(text, new_record | _switch_record(imported) | {RECORD_GROUP: wiring})
     if normalized(_scenario(text)) != normalized(wanted):
         raise _error(
             file, "cannot update this file safely because of its YAML layout; use -o to write to another file"
@@ -141,7 +151,18 @@ def _recorded(text: str, draft: Draft, configurations: Sequence[Configuration]) 
         _difference(_UNNAMED, *compare.firewall_difference(node)) for node in draft.nodes if node.firewall
     )
     _, record = merge_assumptions((), {}, (*draft.assumptions, *edits), configurations)
-    return with_record(text, record | _switch_record(draft.switches))
+    return with_record(text, record | _switch_record(draft.switches) | {RECORD_GROUP: wiring_digests(draft)})
+
+
+def _blocks(switch: DraftSwitch) -> dict[KeyPath, Sequence[str]]:
+    """Return the lines with which to add a switch, or one of its settings, to a scenario."""
+    path = ("network", "switches", switch.name)
+    blocks: dict[KeyPath, Sequence[str]] = {
+        path: [line[4:] for line in _joined(switch_lines(switch)).split("\n")]
+    }
+    for key, value in switch.settings.items():
+        blocks[*path, key] = [line[6:] for line in _joined(_setting_lines(key, value)).split("\n")]
+    return blocks
 
 
 def _switch_record(switches: Sequence[DraftSwitch]) -> Record:
@@ -200,16 +221,60 @@ def _node_vlans(before: str) -> set[int]:
     """Return the VLANs that the nodes of a scenario are in, directly or through the link of their bridge."""
     network = _network(before)
     places = (*compare.nodes_of(network).values(), *map(mapping, items(network.get("links"))))
-    return {place["vlan"] for place in places if isinstance(place.get("vlan"), int)}
+    switches = mapping(network.get("switches"))
+    named = named_ports((end for end, _ in ends_in({"nodes": network.get("nodes")})), network)
+    ports = (mapping(mapping(mapping(switches.get(switch)).get("ports")).get(port)) for switch, port in named)
+    return {place["vlan"] for place in (*places, *ports) if isinstance(place.get("vlan"), int)}
 
 
 def _fitted(switch: DraftSwitch, network: Data) -> DraftSwitch:
     """Return a switch without the settings that conflict with the nodes and links of the scenario."""
     was = mapping(network.get("switches")).get(switch.name)
     switch = _without_addresses(switch, mapping(was), _node_addresses(network))
-    return replace(
-        switch, settings=restrict_to_devices(switch.settings, _connected_devices(network, switch.name))
-    )
+    settings = _with_referenced_parts(switch, mapping(was), network)
+    return replace(switch, settings=restrict_to_devices(settings, _connections(network, switch)))
+
+
+def _with_referenced_parts(switch: DraftSwitch, was: Data, network: Data) -> dict[str, Any]:
+    """Return the settings of a switch with the VLANs and the MLAG peer that the scenario depends on.
+
+    An unnamed port requires its VLAN to be listed, so a VLAN that was deleted is suspended instead.
+    """
+    settings: dict[str, Any] = dict(switch.settings)
+    if "vlans" in settings and "vlans" in was and settings["profile"] not in _OF_HOSTS:
+        ends = ((end, vlan) for end, vlan in ends_in(network) if compare.switch_of(end) == switch.name)
+        used = {end[len(switch.name) + 1 :] or str(vlan) for end, vlan in ends if ":" not in end}
+        deleted = (used & set(map(str, was["vlans"] or ()))) - settings["vlans"].keys()
+        settings["vlans"] = {
+            **settings["vlans"],
+            **{vlan: {"state": "suspended"} for vlan in sorted(deleted)},
+        }
+    if "mlag_peer" in was and "mlag_peer" not in settings:
+        numbers = {name: mapping(port).get("mlag") for name, port in mapping(was.get("ports")).items()}
+        settings["mlag_peer"] = was["mlag_peer"]
+        settings["ports"] = {
+            name: {
+                **port,
+                **({} if numbers.get(name) is None or "members" not in port else {"mlag": numbers[name]}),
+            }
+            for name, port in settings.get("ports", {}).items()
+        }
+    return settings
+
+
+def _connections(network: Data, switch: DraftSwitch) -> frozenset[str]:
+    """Return the devices that a scenario connects to a switch, and the ports that it uses for them."""
+    ports = mapping(switch.settings.get("ports"))
+    used = {end.partition(":")[2] for end, _ in ends_in(network) if compare.switch_of(end) == switch.name}
+    names = (name for name, port in ports.items() if not used.isdisjoint((name, *items(port.get("members")))))
+    own = ports if switch.settings["profile"] in _OF_HOSTS else names
+    return _connected_devices(network, switch.name).union(own)
+
+
+def _ports_in(before: str) -> list[tuple[str, str]]:
+    """Return the switch and name of each port that a scenario connects something to."""
+    network = _network(before)
+    return list(named_ports((end for end, _ in ends_in(network)), network))
 
 
 def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:

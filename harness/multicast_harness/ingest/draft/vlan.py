@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
+from multicast_harness.ingest.draft._port_index import PortIndex
 from multicast_harness.ingest.draft.attachment_points import find_attachment_points
 from multicast_harness.ingest.draft.cabling import DiscoveredLinks
 from multicast_harness.ingest.draft.model import GUESSED_VLAN
@@ -72,6 +73,8 @@ def _by_ports(
 def _vlans_of_ports(
     devices: Mapping[str, Device], cables: DiscoveredLinks, nodes: Mapping[str, str]
 ) -> Iterator[int | None]:
+    index = PortIndex(devices)
     for name, address in nodes.items():
-        for place in find_attachment_points(devices, cables, None, (name, address)):
-            yield place.vlan
+        for place in find_attachment_points(devices, cables, None, (name, address), index=index):
+            if not place.is_down and index.group(place.switch, place.name).mode != "routed":
+                yield place.vlan

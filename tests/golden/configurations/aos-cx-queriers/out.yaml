@@ -108,6 +108,7 @@ lines:
   - '21: vlan trunk native 1'
   - '22: vlan trunk allowed 44,50'
   - '23: lacp mode active'
+  - '24: interface lag 20 multi-chassis'
   - '25: no shutdown'
   - '26: no routing'
   - '27: vlan access 44'
@@ -141,5 +142,4 @@ lines:
   - '55: ip pim-sparse enable'
   - '56: interface vlan50'
   - '57: ip address 10.50.0.8/24'
-  not understood:
-  - '24: interface lag 20 multi-chassis'
+  not understood: []

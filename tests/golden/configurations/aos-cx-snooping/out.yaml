@@ -85,6 +85,7 @@ lines:
   - '16: ip igmp snooping static-group 239.192.44.1'
   - '17: vlan 45-46'
   - '18: no ip igmp snooping'
+  - '19: interface lag 1 multi-chassis'
   - '20: no shutdown'
   - '21: no routing'
   - '22: vlan trunk native 1'
@@ -113,7 +114,6 @@ lines:
   - '49: ip igmp enable'
   not understood:
   - '15: ip igmp snooping forward 1/1/24'
-  - '19: interface lag 1 multi-chassis'
   - '30: rate-limit multicast 6000 kbps'
   - '31: port-access port-security'
   - '32: enable'

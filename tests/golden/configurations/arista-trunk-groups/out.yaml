@@ -100,6 +100,7 @@ lines:
   - '32: description core'
   - '33: switchport trunk allowed vlan 44,50-52'
   - '34: switchport mode trunk'
+  - '35: mlag 1'
   - '37: interface Port-Channel1000'
   - '38: switchport mode trunk'
   - '39: switchport trunk group MLAGPEER'
@@ -127,7 +128,6 @@ lines:
   - '70: ip igmp version 2'
   - '71: pim ipv4 sparse-mode'
   not understood:
-  - '35: mlag 1'
   - '46: storm-control multicast level 10'
   - '47: storm-control all level pps 10000'
   - '73: interface Vxlan1'

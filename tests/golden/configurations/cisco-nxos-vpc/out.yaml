@@ -98,6 +98,7 @@ lines:
   - '32: switchport mode trunk'
   - '33: switchport trunk allowed vlan 44'
   - '34: mtu 9216'
+  - '35: vpc 11'
   - '37: interface Ethernet1/1'
   - '38: description pve1'
   - '39: switchport'
@@ -114,5 +115,4 @@ lines:
   - '54: ip address 192.168.1.1/24'
   - '57: mtu 9216'
   not understood:
-  - '35: vpc 11'
   - '40: switchport access vlan 44'

@@ -75,6 +75,7 @@ lines:
   - '23: switchport access vlan 1'
   - '24: switchport trunk allowed vlan 44-45'
   - '25: mtu 9216'
+  - '26: vlt-port-channel 51'
   - '28: interface mgmt1/1/1'
   - '29: no shutdown'
   - '30: ip address dhcp'
@@ -88,6 +89,5 @@ lines:
   - '40: channel-group 51 mode active'
   - '41: no switchport'
   not understood:
-  - '26: vlt-port-channel 51'
   - '43: vlt-domain 1'
   - '44: discovery-interface ethernet1/1/53-1/1/54'

@@ -73,6 +73,7 @@ lines:
   - '26: switchport access vlan 1'
   - '27: switchport trunk allowed vlan 44,50-60'
   - '28: mtu 9216'
+  - '29: vlt-port-channel 10'
   - '31: interface mgmt1/1/1'
   - '32: no shutdown'
   - '33: no ip address dhcp'
@@ -87,5 +88,4 @@ lines:
   - '44: no shutdown'
   - '45: channel-group 10 mode active'
   - '46: no switchport'
-  not understood:
-  - '29: vlt-port-channel 10'
+  not understood: []

@@ -17,25 +17,40 @@ network:
   switches:  # imported from the configurations; updated when you run mcast import again
     attic:  # Arista EOS
       profile: arista
-      vlans: {10: {}, 44: {}}
+      vlans: {44: {}}
+      ports:
+        Ethernet2: {vlan: 44, lines: {port: "attic.txt:6", vlan: "attic.txt:7"}}
+        Ethernet7: {mode: trunk, lines: {port: "attic.txt:8", mode: "attic.txt:9"}}
+        Ethernet8: {mode: trunk, lines: {port: "attic.txt:10", mode: "attic.txt:11"}}
+        Ethernet9: {mode: trunk, lines: {port: "attic.txt:12", mode: "attic.txt:13"}}
     cellar:  # Juniper Junos
       profile: juniper-ex
-      vlans: {10: {}, 44: {name: cluster}}
+      vlans: {44: {name: cluster}}
+      ports:
+        ge-0/0/3: {vlan: 44, lines: {port: "cellar.txt:5", vlan: "cellar.txt:6"}}
+        ge-0/0/47: {mode: trunk, native: none, vlans: 44, lines: {port: "cellar.txt:7", mode: "cellar.txt:7", vlans: "cellar.txt:8"}}
     edge-north-01:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
-      vlans: {10: {}, 44: {address: 10.44.0.2}}
+      vlans: {44: {address: 10.44.0.2}}
+      ports:
+        GigabitEthernet1/0/1: {vlan: 44, lines: {port: "edge-north-01.txt:6", vlan: "edge-north-01.txt:8"}}
+        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,44", lines: {port: "edge-north-01.txt:13", mode: "edge-north-01.txt:16", vlans: "edge-north-01.txt:15"}}
+        TenGigabitEthernet1/1/2: {mode: trunk, vlans: 10, lines: {port: "edge-north-01.txt:17", mode: "edge-north-01.txt:19", vlans: "edge-north-01.txt:18"}}
     spine:  # Cisco NX-OS
       profile: cisco-nxos
-      vlans: {10: {}, 44: {}}
+      vlans: {44: {}}
+      ports:
+        Ethernet1/1: {mode: trunk, vlans: "10,44", lines: {port: "spine.cfg:6", mode: "spine.cfg:7", vlans: "spine.cfg:8"}}
+        Ethernet1/2: {mode: trunk, lines: {port: "spine.cfg:9", mode: "spine.cfg:10"}}
   nodes:
-    kite1: {on: edge-north-01, vlan: 44, address: 10.44.0.11}  # edge-north-01 Gi1/0/1: neighbour kite1 (edge-north-01.txt:29)
-    kite2: {on: attic, vlan: 44, address: 10.44.0.12}  # attic Et2: neighbour kite2 (attic.txt:25)
-    kite3: {on: cellar, vlan: 44, address: 10.44.0.13}  # kite3 eno2: neighbour cellar (kite3-lldp.txt:20)
+    kite1: {on: "edge-north-01:GigabitEthernet1/0/1", address: 10.44.0.11}  # edge-north-01 Gi1/0/1: neighbour kite1 (edge-north-01.txt:29)
+    kite2: {on: "attic:Ethernet2", address: 10.44.0.12}  # attic Et2: neighbour kite2 (attic.txt:25)
+    kite3: {on: "cellar:ge-0/0/3", address: 10.44.0.13}  # kite3 eno2: neighbour cellar (kite3-lldp.txt:20)
   links:
-    - {between: [attic, edge-north-01], vlans: [10]}  # TenGigabitEthernet1/1/2 on edge-north-01 does not carry VLAN 44
-    - [attic, spine]  # attic Et8: neighbour spine (attic.txt:27)
-    - [attic, cellar]  # attic Et9: neighbour cellar (attic.txt:28)
-    - [edge-north-01, spine]  # edge-north-01 Te1/1/1: neighbour spine (edge-north-01.txt:30)
+    - ["attic:Ethernet7", "edge-north-01:TenGigabitEthernet1/1/2"]  # attic Et7: neighbour edge-north-01 (attic.txt:26)
+    - ["attic:Ethernet8", "spine:Ethernet1/2"]  # attic Et8: neighbour spine (attic.txt:27)
+    - ["attic:Ethernet9", "cellar:ge-0/0/47"]  # attic Et9: neighbour cellar (attic.txt:28)
+    - ["edge-north-01:TenGigabitEthernet1/1/1", "spine:Ethernet1/1"]  # edge-north-01 Te1/1/1: neighbour spine (edge-north-01.txt:30)
 traffic:
   ring:
     corosync: all
@@ -70,5 +85,4 @@ expect:
   - {cluster: ring, at: 60s, ring: whole, quorate: all}
   - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}
 assumptions:  # input that this scenario does not represent; delete an entry to accept it
-  - {kind: guess, file: attic.txt, line: 8, text: interface Ethernet7, reason: "the trunk carries VLAN 44 to an unknown device, which may have a querier"}
   - {kind: guess, file: spine.cfg, line: 11, text: interface Ethernet1/3, reason: "the trunk carries VLAN 44 to an unknown device, which may have a querier"}

@@ -8,7 +8,7 @@ scenario: The cluster in VLAN 44 on rack4-top and rack5-top
 source: imported from device configurations
 # The cluster VLAN is 44 (Vlan44 on rack4-top has the address 10.44.0.2/24, in the cluster nodes' subnet). Use --vlan to select a different VLAN.
 # the firewall rules of pve2 refer to bond0; replace the name of the cluster interface with eth0
-speed: 100
+speed: 30
 duration: 600s
 network:
   subnet: 10.44.0.0/24
@@ -16,13 +16,24 @@ network:
     rack4-top:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {44: {address: 10.44.0.2}}
+      ports:
+        GigabitEthernet0/1: {vlan: 44, lines: {port: "rack4.cfg:5", vlan: "rack4.cfg:7"}}
+        GigabitEthernet0/2: {vlan: 44, lines: {port: "rack4.cfg:9", vlan: "rack4.cfg:11"}}
+        GigabitEthernet0/24: {mode: trunk, vlans: "44,50", lines: {port: "rack4.cfg:13", mode: "rack4.cfg:16", vlans: "rack4.cfg:15"}}
     rack5-top:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {44: {address: 10.44.0.3}}
+      ports:
+        GigabitEthernet0/1: {vlan: 44, lines: {port: "rack5.cfg:5", vlan: "rack5.cfg:7"}}
+        GigabitEthernet0/24: {mode: trunk, vlans: "44,50", lines: {port: "rack5.cfg:13", mode: "rack5.cfg:16", vlans: "rack5.cfg:15"}}
+    pve1-vmbr0:  # /etc/network/interfaces (ifupdown)
+      profile: linux-bridge
+      snooping: off
+      ports:
+        eno1: {lines: {port: "pve1-interfaces.txt:7"}}
   nodes:
-    pve1:  # GigabitEthernet0/1 on rack4-top: pve1 eno1
-      on: rack4-top
-      vlan: 44
+    pve1:  # connected through its local bridge vmbr0
+      on: pve1-vmbr0
       address: 10.44.0.11
       firewall:
         iptables: |
@@ -37,8 +48,7 @@ network:
           -A INPUT -i other0 -j ACCEPT
           COMMIT
     pve2:  # GigabitEthernet0/2 on rack4-top: pve2 eno1
-      on: rack4-top
-      vlan: 44
+      on: "rack4-top:GigabitEthernet0/2"
       address: 10.44.0.12
       firewall:
         nft: |
@@ -51,9 +61,10 @@ network:
                   ip protocol igmp accept
               }
           }
-    pve3: {on: rack5-top, vlan: 44, address: 10.44.0.13}  # GigabitEthernet0/1 on rack5-top: pve3 eno1
+    pve3: {on: "rack5-top:GigabitEthernet0/1", address: 10.44.0.13}  # GigabitEthernet0/1 on rack5-top: pve3 eno1
   links:
-    - [rack4-top, rack5-top]  # GigabitEthernet0/24 on rack4-top: uplink rack5-top
+    - ["rack4-top:GigabitEthernet0/24", "rack5-top:GigabitEthernet0/24"]  # GigabitEthernet0/24 on rack4-top: uplink rack5-top
+    - ["rack4-top:GigabitEthernet0/1", "pve1-vmbr0:eno1"]  # GigabitEthernet0/1 on rack4-top: pve1 eno1
 traffic:
   ring:
     corosync: all

@@ -11,10 +11,12 @@ network:
   switches:  # imported from the configurations; updated when you run mcast import again
     left:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
-      vlans: {10: {}, 20: {snooping: off}}
+      vlans: {20: {snooping: off}}
+      ports:
+        GigabitEthernet0/24: {mode: trunk, vlans: 10, lines: {port: "left.cfg:10", mode: "left.cfg:12", vlans: "left.cfg:13"}}
     right:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
-      vlans: {10: {querier: on}, 20: {querier: {address: 10.20.0.9}}}
+      vlans: {20: {querier: {address: 10.20.0.9}}}
   # Check where each node is connected. Entries with no port in their comment are guesses.
   # The input has no address for n1, n2 and n3, so placeholder addresses were assigned.
   nodes:
@@ -22,7 +24,7 @@ network:
     n2: {on: right, vlan: 20, address: 10.20.0.102}
     n3: {on: left, vlan: 20, address: 10.20.0.103}
   links:
-    - {between: [left, right], vlans: [10]}  # GigabitEthernet0/24 on left does not carry VLAN 20
+    - ["left:GigabitEthernet0/24", right]  # GigabitEthernet0/24 on left: to right, port 24: <hidden> # <hidden>
 traffic:
   totem: {group: 239.192.3.20}
 expect:
@@ -33,3 +35,4 @@ assumptions:  # input that this scenario does not represent; delete an entry to 
   - {kind: guess, file: left.cfg, line: 0, reason: "no port description or neighbour table names n1, so it is placed on left"}
   - {kind: guess, file: right.cfg, line: 0, reason: "no port description or neighbour table names n2, so it is placed on right"}
   - {kind: guess, file: left.cfg, line: 0, reason: "no port description or neighbour table names n3, so it is placed on left"}
+  - {kind: guess, file: left.cfg, line: 10, text: interface GigabitEthernet0/24, reason: "the port of right that leads to left is unknown, so it is assumed to match"}

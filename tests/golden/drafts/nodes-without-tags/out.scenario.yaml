@@ -13,17 +13,30 @@ network:
   switches:  # imported from the configurations; updated when you run mcast import again
     leaf1:  # AOS-CX (HPE Aruba)
       profile: aruba-cx
-      vlans: {1: {}, 50: {snooping: on, address: 10.50.0.1}}
+      vlans:
+        1: {}
+        50: {snooping: on, address: 10.50.0.1}
+      ports:
+        lag 11: {mode: trunk, vlans: "1,50", members: [1/1/1, 1/1/2], lacp: active, lines: {port: "leaf1.cfg:10", mode: "leaf1.cfg:13", vlans: "leaf1.cfg:15", lacp: "leaf1.cfg:16", members: "leaf1.cfg:32"}}
+        lag 12: {vlan: 50, members: [1/1/3, 1/1/4], lacp: active, lines: {port: "leaf1.cfg:17", vlan: "leaf1.cfg:21", lacp: "leaf1.cfg:22", members: "leaf1.cfg:38"}}
+        lag 13: {mode: trunk, native: 50, vlans: 50, members: [1/1/5, 1/1/6], lacp: active, lines: {port: "leaf1.cfg:23", mode: "leaf1.cfg:26", native: "leaf1.cfg:27", vlans: "leaf1.cfg:28", lacp: "leaf1.cfg:29", members: "leaf1.cfg:44"}}
     px1-vmbr0:  # /etc/network/interfaces (ifupdown)
       profile: linux-bridge
-      bond: {mode: 802.3ad, on: [leaf1.1, leaf1.1], xmit_hash_policy: layer2+3}  # lag 11 on leaf1: px1 bond0
+      vlan_aware: off
+      vlan_snooping: off
+      vlans: {1: {}, 50: {}}
+      ports:
+        bond0: {lines: {port: "px1.interfaces:15"}}
+      bond: {mode: 802.3ad, on: ["leaf1:1/1/1", "leaf1:1/1/2"], xmit_hash_policy: layer2+3}  # lag 11 on leaf1: px1 bond0
     px2-vmbr0:  # /etc/network/interfaces (ifupdown)
       profile: linux-bridge
-      bond: {mode: 802.3ad, on: [leaf1.50, leaf1.50], xmit_hash_policy: layer2+3}  # lag 12 on leaf1: px2 bond0
+      ports:
+        bond0: {lines: {port: "px2.interfaces:15"}}
+      bond: {mode: 802.3ad, on: ["leaf1:1/1/3", "leaf1:1/1/4"], xmit_hash_policy: layer2+3}  # lag 12 on leaf1: px2 bond0
   nodes:
-    px1: {on: px1-vmbr0, address: 10.50.0.11}  # connected through its local bridge vmbr0
+    px1: {on: px1-vmbr0, vlan: 1, address: 10.50.0.11}  # connected through its local bridge vmbr0
     px2: {on: px2-vmbr0, address: 10.50.0.12}  # connected through its local bridge vmbr0
-    px3: {bond: {mode: 802.3ad, on: [leaf1, leaf1]}, vlan: 50, address: 10.50.0.13}  # lag 13 on leaf1: px3 bond0
+    px3: {bond: {mode: 802.3ad, on: ["leaf1:1/1/5", "leaf1:1/1/6"]}, address: 10.50.0.13}  # lag 13 on leaf1: px3 bond0
 traffic:
   ring:
     corosync: all

@@ -15,21 +15,32 @@ network:
   switches:  # imported from the configurations; updated when you run mcast import again
     office-2930:  # ProCurve or ArubaOS-Switch (HP)
       profile: hp-procurve-data-driven
-      vlans: {1: {}, 90: {snooping: on, querier: off}}
+      vlans: {90: {snooping: on, querier: off}}
+      ports:
+        5: {vlan: 90, lines: {vlan: "office-2930.txt:19", port: "office-2930.txt:19"}}
+        6: {vlan: 90, lines: {vlan: "office-2930.txt:19", port: "office-2930.txt:19"}}
+        Trk1: {members: ["25", "26"], lacp: active, lines: {port: "office-2930.txt:9", members: "office-2930.txt:9", lacp: "office-2930.txt:9"}}
     serverraum-5130:  # H3C or HPE Comware
       profile: comware
-      vlans: {1: {}, 90: {snooping: on, querier: {address: 192.168.90.2}}}
+      vlans: {90: {snooping: on, querier: {address: 192.168.90.2}}}
+      ports:
+        GigabitEthernet1/0/1: {vlan: 90, lines: {port: "serverraum-5130.cfg:23", vlan: "serverraum-5130.cfg:24"}}
+        GigabitEthernet1/0/2: {vlan: 90, lines: {port: "serverraum-5130.cfg:26", vlan: "serverraum-5130.cfg:27"}}
     prox1-vmbr1:  # /etc/network/interfaces (ifupdown)
       profile: linux-bridge
-      bond: {mode: active-backup, on: [office-2930.90, serverraum-5130.90]}  # office-2930 5: neighbour prox1 (office-lldp.txt:9); prox1 eno3: neighbour serverraum-5130 (prox1.txt:58)
+      ports:
+        bond0: {lines: {port: "prox1.txt:26"}}
+      bond: {mode: active-backup, on: ["office-2930:5", "serverraum-5130:GigabitEthernet1/0/1"]}  # office-2930 5: neighbour prox1 (office-lldp.txt:9); prox1 eno3: neighbour serverraum-5130 (prox1.txt:58)
     prox2-vmbr1:  # /etc/network/interfaces (ifupdown)
       profile: linux-bridge
-      bond: {mode: active-backup, on: [office-2930.90, serverraum-5130.90]}  # office-2930 6: neighbour prox2 (office-lldp.txt:10); prox2 eno3: neighbour serverraum-5130 (prox2.txt:58)
+      ports:
+        bond0: {lines: {port: "prox2.txt:26"}}
+      bond: {mode: active-backup, on: ["office-2930:6", "serverraum-5130:GigabitEthernet1/0/2"]}  # office-2930 6: neighbour prox2 (office-lldp.txt:10); prox2 eno3: neighbour serverraum-5130 (prox2.txt:58)
   nodes:
     prox1: {on: prox1-vmbr1, address: 192.168.90.11}  # connected through its local bridge vmbr1
     prox2: {on: prox2-vmbr1, address: 192.168.90.12}  # connected through its local bridge vmbr1
   links:
-    - {between: [serverraum-5130, office-2930], vlans: [1]}  # Trk1 on office-2930 does not carry VLAN 90
+    - ["office-2930:Trk1", serverraum-5130]  # office-2930 25: neighbour serverraum-5130 (office-lldp.txt:11)
 traffic:
   ring:
     corosync: all
@@ -69,3 +80,4 @@ assumptions:  # input that this scenario does not represent; delete an entry to 
   - {kind: not-parsed, file: prox1.txt, line: 67, reason: this text is not part of a known host configuration}
   - {kind: not-parsed, file: prox2.txt, line: 66, text: "root@prox2:~# corosync-cfgtool ...", reason: the effect of this command is not evaluated}
   - {kind: not-parsed, file: prox2.txt, line: 67, reason: this text is not part of a known host configuration}
+  - {kind: guess, file: office-2930.txt, line: 9, text: trunk 25-26 trk1 lacp, reason: "the port of serverraum-5130 that leads to office-2930 is unknown, so it is assumed to match"}

@@ -10,15 +10,21 @@ network:
   switches:  # imported from the configurations; updated when you run mcast import again
     rack4-top:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
-      vlans: {20: {}, 44: {}}
+      vlans: {44: {}}
+      ports:
+        GigabitEthernet0/1: {vlan: 44, lines: {port: "a.cfg:7", vlan: "a.cfg:9"}}
+        GigabitEthernet0/24: {mode: trunk, vlans: "20,44", lines: {port: "a.cfg:11", mode: "a.cfg:14", vlans: "a.cfg:13"}}
     rack5-top:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
-      vlans: {20: {}, 44: {}}
+      vlans: {44: {}}
+      ports:
+        GigabitEthernet0/1: {vlan: 44, lines: {port: "b.cfg:7", vlan: "b.cfg:9"}}
+        GigabitEthernet0/24: {mode: trunk, vlans: 20, lines: {port: "b.cfg:11", mode: "b.cfg:14", vlans: "b.cfg:13"}}
   nodes:
-    pve1: {on: rack4-top, vlan: 44}  # GigabitEthernet0/1 on rack4-top: pve1 eno1
-    pve2: {on: rack5-top, vlan: 44}  # GigabitEthernet0/1 on rack5-top: pve2 eno1
+    pve1: {on: "rack4-top:GigabitEthernet0/1"}  # GigabitEthernet0/1 on rack4-top: pve1 eno1
+    pve2: {on: "rack5-top:GigabitEthernet0/1"}  # GigabitEthernet0/1 on rack5-top: pve2 eno1
   links:
-    - {between: [rack4-top, rack5-top], vlans: [20]}  # GigabitEthernet0/24 on rack5-top does not carry VLAN 44
+    - ["rack4-top:GigabitEthernet0/24", "rack5-top:GigabitEthernet0/24"]  # GigabitEthernet0/24 on rack4-top: uplink rack5-top
 traffic:
   totem: {group: 239.192.3.20}
 expect:

@@ -68,6 +68,8 @@ controller=bond0
 port-type=bond
 """
 TO_N1 = "description n1 eno{0}\n switchport access vlan 44"
+LEFT, RIGHT = "left:GigabitEthernet1/0/1", "right:GigabitEthernet1/0/1"
+CORE = "core:GigabitEthernet1/0/{}"
 
 
 def two_switches(first="1", second="2"):
@@ -80,27 +82,26 @@ def two_switches(first="1", second="2"):
 def test_a_bond_has_its_mode_and_a_cable_to_each_switch(drafted, text):
     _, network = drafted(host__txt=text, **two_switches())
     assert network["nodes"]["n1"] == {
-        "bond": {"mode": "active-backup", "on": ["left", "right"], "primary": "eno2"},
-        "vlan": 44,
+        "bond": {"mode": "active-backup", "on": [LEFT, RIGHT], "primary": "eno2"},
         "address": "10.44.0.11",
     }
 
 
 def test_cables_are_in_the_order_of_the_bonds_interfaces(drafted):
     _, network = drafted(host__txt=IFUPDOWN, **two_switches("2", "1"))
-    assert network["nodes"]["n1"]["bond"]["on"] == ["right", "left"]
+    assert network["nodes"]["n1"]["bond"]["on"] == [RIGHT, LEFT]
 
 
 def test_a_port_of_another_interface_is_no_cable_of_the_bond(drafted):
     ports = (f"1: {TO_N1.format(1)}", f"2: {TO_N1.format(3)}", f"3: {TO_N1.format(2)}")
     written, network = drafted(host__txt=IFUPDOWN, core__cfg=switch("core", *ports))
-    assert network["nodes"]["n1"]["bond"]["on"] == ["core", "core"]
+    assert network["nodes"]["n1"]["bond"]["on"] == [CORE.format(1), CORE.format(3)]
     assert "eno3" not in written
 
 
 def test_where_nobody_knows_the_other_cable_it_is_a_guess(drafted):
     written, network = drafted(host__txt=IFUPDOWN, core__cfg=switch("core", f"1: {TO_N1.format(1)}"))
-    assert network["nodes"]["n1"]["bond"]["on"] == ["core", "core"]
+    assert network["nodes"]["n1"]["bond"]["on"] == [CORE.format(1), "core.44"]
     assert "n1 eno1; the switch ports of the other bond members are guessed\n" in written
 
 
@@ -115,15 +116,13 @@ def test_a_group_of_ports_is_a_bond_of_its_node(drafted, mode, expected):
     text = switch("core", *(port.format(mode=mode) for port in LAG))
     text += "interface Port-channel5\n description n1\n switchport access vlan 44\n"
     _, network = drafted(core__cfg=text)
-    assert network["nodes"]["n1"]["bond"] == {"mode": expected, "on": ["core", "core"]}
+    assert network["nodes"]["n1"]["bond"] == {"mode": expected, "on": [CORE.format(1), CORE.format(2)]}
     assert network["nodes"]["n2"]["on"] == "core"
 
 
-def test_two_switches_that_are_one_for_a_node(drafted):
-    text = IFUPDOWN.replace("active-backup", "802.3ad")
-    written, network = drafted(host__txt=text, **two_switches())
-    assert network["nodes"]["n1"]["bond"] == {"mode": "802.3ad", "on": ["left", "left"]}
-    assert "# n1: a bond to left and right requires a multi-chassis LAG (MLAG, vPC)" in written
+def test_an_lacp_bond_to_two_switches_keeps_both_ports(drafted):
+    _, network = drafted(host__txt=IFUPDOWN.replace("active-backup", "802.3ad"), **two_switches())
+    assert network["nodes"]["n1"]["bond"] == {"mode": "802.3ad", "on": [LEFT, RIGHT]}
 
 
 @pytest.mark.parametrize(
@@ -148,5 +147,5 @@ def test_a_bond_under_a_bridge_is_the_bridges(drafted):
     bridge = "auto vmbr0\niface vmbr0 inet static\n address 10.44.0.11/24\n bridge-ports bond0.44\n"
     text = IFUPDOWN.replace(" address 10.44.0.11/24\n", "").replace("inet static", "inet manual") + bridge
     _, network = drafted(host__txt=text, **two_switches())
-    assert network["switches"]["n1-vmbr0"]["bond"]["on"] == ["left.44", "right.44"]
-    assert network["nodes"]["n1"] == {"on": "n1-vmbr0", "address": "10.44.0.11"}
+    assert network["switches"]["n1-vmbr0"]["bond"]["on"] == [LEFT, RIGHT]
+    assert network["nodes"]["n1"] == {"on": "n1-vmbr0", "vlan": 44, "address": "10.44.0.11"}

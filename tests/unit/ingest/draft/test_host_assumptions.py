@@ -4,7 +4,6 @@ from dataclasses import fields, replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.assumptions import AssumptionKind
 from multicast_harness.ingest.configs.base.model import Bridge, Port, RoutedInterface, Tunnel, VlanInterface
 from multicast_harness.ingest.configs.linux import bridge_settings, ovs_settings
 from multicast_harness.ingest.configs.read import read
@@ -71,16 +70,17 @@ def parse(text):
     return read(text, "n1.interfaces")
 
 
-def assumptions_of(host, **options):
+def assumptions_of(host):
     way = uplink([host], "n1", "10.44.0.11", "10.44.0.0/24")
-    node = DraftNode(name="n1", on="core", vlan=44, address="10.44.0.11")
+    node = DraftNode(name="n1", on="core", vlan=44, tagged=way.vlan is not None, address="10.44.0.11")
     (node,) = with_mtus([node], {"n1": way}, {"n1": ()}, {})
-    return list(host_assumptions(node, way, 44, subnet="10.44.0.0/24", **options))
+    return list(host_assumptions(node, way, 44, subnet="10.44.0.0/24"))
 
 
 @pytest.mark.parametrize(
     "text",
     [
+        *(AWARE, UNAWARE, f"{AWARE} bridge-mcquerier 1\n", FLOODING.replace("2-4094", "10 45")),
         *(PLAIN, BACKUP, QUERIER, FLOODING, CARD, NAMED, OVS, KEYFILE, NETPLAN, IFCFG, NETWORKD),
         f"{PLAIN} bridge-stp off\n bridge-fd 0\n gateway 10.44.0.1\n",
         f"{PLAIN} bridge-mcrouter 1\n bridge-hashmax 4096\n bridge-mcqi 60\n",
@@ -96,19 +96,16 @@ def test_healthy_host_yields_nothing(text):
 @pytest.mark.parametrize(
     ("text", "quoted", "words"),
     [
-        (AWARE, "bridge-vlan-aware yes", "can stop multicast in the other VLANs"),
-        (UNAWARE, "iface vmbr0.44 inet static", "modelled as one untagged bridge"),
-        (f"{AWARE} bridge-mcquerier 1\n", "bridge-mcquerier 1", "its queries are untagged"),
-        (FLOODING.replace("2-4094", "10 45"), "bridge-vids 10 45", "bond0 does not pass VLAN 44"),
-        (f"{FLOODING} bridge-pvid 44\n", "bridge-pvid 44", "bond0 does not pass VLAN 44"),
-        (f"{FLOODING}iface bond0\n bridge-access 10\n", "bridge-access 10", "does not pass VLAN 44"),
+        (
+            f"{PLAIN} bridge-vlan-aware yes\n bridge-pvid 7\n",
+            "bridge-pvid 7",
+            "does not pass untagged frames",
+        ),
         (
             f"{OVS}iface eno1\n ovs_options trunks=10,45\n",
             "ovs_options trunks=10,45",
             "does not pass VLAN 44",
         ),
-        (FLOODING.replace(".44\n", ".10\n").replace(".44 ", ".10 "), "iface vmbr0.10 inet static", "VLAN 10"),
-        (f"{FLOODING}auto bond0.44\niface bond0.44\n", "iface bond0.44", "before they reach vmbr0.44"),
         (PLAIN.replace("auto vmbr0\n", ""), "iface vmbr0 inet static", "not started at boot"),
         (IFCFG.replace("ONBOOT=yes", "ONBOOT=no"), "ONBOOT=no", "not started at boot"),
         (
@@ -145,13 +142,6 @@ def test_assumption_names_the_line_and_the_cause(text, quoted, words):
     ]
     number = [line.strip() for line in text.splitlines()].index(quoted) + 1
     assert ("n1.interfaces", number, quoted) in found
-
-
-def test_bridge_that_carries_tags_is_a_stand_in():
-    untagged = parse(PLAIN.replace("bond0.44", "bond0"))
-    assert assumptions_of(untagged) == assumptions_of(parse(PLAIN), is_on_trunk=True) == []
-    for found in (assumptions_of(parse(AWARE)), assumptions_of(untagged, is_on_trunk=True)):
-        assert [item.kind for item in found] == [AssumptionKind.STAND_IN]
 
 
 @pytest.mark.parametrize("setting", ["wpa-psk hunter2hunter2", "post-up /opt/login hunter2"])

@@ -57,14 +57,18 @@ def host(*below, number=11, mtu=9000):
 
 def test_ports_and_cables_have_their_own(drafted):
     _, network = drafted(core__cfg=JUNOS, edge__cfg=COMWARE)
-    assert network["nodes"]["n1"]["port_mtu"] == 9000
-    assert "port_mtu" not in network["nodes"]["n2"]
-    assert network["links"] == [{"between": ["core", "edge"], "mtu": [9000, 9198]}]
+    ports = network["switches"]["core"]["ports"]
+    assert {name: port.get("mtu") for name, port in ports.items()} == {
+        "ge-0/0/1": 9000,
+        "ge-0/0/2": None,
+        "ge-0/0/24": 9000,
+    }
+    assert network["switches"]["edge"]["mtu"] == 9198
 
 
 def test_a_port_has_that_of_its_group(drafted):
     _, network = drafted(core__cfg=NEXUS)
-    assert network["nodes"]["n1"]["port_mtu"] == 9216
+    assert network["switches"]["core"]["ports"]["port-channel1"]["mtu"] == 9216
 
 
 def test_switches_pass_what_they_are_shipped_to_pass_where_nodes_need_it(drafted):
@@ -80,7 +84,7 @@ def test_a_node_behind_its_bridge(drafted):
     _, network = drafted(core__cfg=JUNOS, n1__interfaces=host())
     bridge = network["nodes"]["n1"]["on"]
     assert network["switches"][bridge]["mtu"] == 9000
-    assert {"between": ["core", bridge], "vlan": 44, "mtu": [9000, 9000]} in network["links"]
+    assert ["core:ge-0/0/1", f"{bridge}:eno1"] in network["links"]
     assert "port_mtu" not in network["nodes"]["n1"]
 
 
@@ -103,12 +107,12 @@ def test_a_vlan_has_that_of_the_bond_below_it(drafted, below, mtu):
 
 
 @pytest.mark.parametrize("mtus", [(9216, 4000), (4000, 9216)])
-def test_a_bond_gets_the_smallest_mtu_of_its_switch_ports(drafted, mtus):
+def test_each_switch_port_of_a_bond_has_its_own_mtu(drafted, mtus):
     ports = "".join(
         f"interface Ethernet1/{number}\n  description n1\n  switchport access vlan 44\n  mtu {mtu}\n"
         for number, mtu in enumerate(mtus, 1)
     )
     bond = "iface bond0 inet static\n address 10.44.0.11/24\n bond-slaves eno1 eno2\n bond-mode 1\n"
     _, network = drafted(core__cfg=f"hostname core\nfeature lacp\nvlan 44\n{ports}", n1__interfaces=bond)
-    assert network["nodes"]["n1"]["bond"]["on"] == ["core", "core"]
-    assert network["nodes"]["n1"]["port_mtu"] == 4000
+    assert network["nodes"]["n1"]["bond"]["on"] == ["core:Ethernet1/1", "core:Ethernet1/2"]
+    assert tuple(port["mtu"] for port in network["switches"]["core"]["ports"].values()) == mtus

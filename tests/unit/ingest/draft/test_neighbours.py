@@ -169,8 +169,8 @@ def test_a_name_cut_off_is_completed_and_a_shorter_name_is_not(drafted):
         east__cfg=switch("distribution-hall-east", "1"),
         seen__txt=text,
     )
-    assert ["core", "distribution-hall-east"] in network["links"]
-    assert ["core", "sw10"] not in network["links"]
+    assert ["core:GigabitEthernet1/0/2", "distribution-hall-east:GigabitEthernet1/0/1"] in network["links"]
+    assert not any("core" in near and "sw10" in far for near, far in network["links"])
 
 
 def test_the_same_name_in_another_domain_is_another_switch(drafted):
@@ -198,7 +198,7 @@ def test_a_node_is_where_the_clusters_vlan_is(drafted):
         core__cfg=switch("core", "1: switchport access vlan 7", "2: switchport access vlan 44"),
         core_lldp__txt=text,
     )
-    assert "n1: {on: core, vlan: 44, address: 10.44.0.11}  # core Gi1/0/2: neighbour n1" in written
+    assert '{on: "core:GigabitEthernet1/0/2", address: 10.44.0.11}  # core Gi1/0/2: neighbour n1' in written
 
 
 def test_management_ports_join_no_switches(drafted):

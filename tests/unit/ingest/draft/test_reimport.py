@@ -230,7 +230,7 @@ def test_assumptions_from_before_the_record_are_replaced_and_printed(capsys):
     [
         (lambda text: f"# B\xfcro\n{text}".encode("latin-1"), "not valid UTF-8"),
         (lambda text: text.replace("{44: {}}", "{44: {}", 1).encode(), "is missing a"),
-        (lambda text: text.replace("on: sw2", "on: sw9").encode(), "sw9"),
+        (lambda text: text.replace('on: "sw2', 'on: "sw9').encode(), "sw9"),
     ],
 )
 def test_file_that_cannot_be_updated_is_unchanged(change, message, capsys):
@@ -243,8 +243,17 @@ def test_file_that_cannot_be_updated_is_unchanged(change, message, capsys):
     assert not list(Path().glob(".*"))
 
 
-def test_stale_trunk_is_reported_until_it_is_corrected(capsys):
+def test_repaired_trunk_is_updated():
     run_import(sw2=switch("sw2", "pve2", "sw1", allowed="7"))
+    assert run_import(sw1="") == 0  # the link to the switch that is not imported keeps its port
+    assert data()["network"]["switches"]["sw2"]["ports"]["GigabitEthernet0/24"]["vlans"] == 44
+    assert differences() == set()
+
+
+def test_edited_link_is_reported_until_it_is_corrected(capsys):
+    run_import()
+    link = re.search(r'\["sw1:.*\]', SCENARIO.read_text(encoding="utf-8"))[0]
+    edit(link, "{between: [sw1, sw2], vlans: [44]}")
     capsys.readouterr()
     assert run_import() == 0
     printed = capsys.readouterr()
@@ -252,7 +261,7 @@ def test_stale_trunk_is_reported_until_it_is_corrected(capsys):
     assert "link between sw1 and sw2" in printed.err
     run_import(sw2="")  # one end alone says nothing about the link
     assert differences() == {"link between sw1 and sw2"}
-    edit(re.search(r"\{between: .*\}", SCENARIO.read_text(encoding="utf-8"))[0], "[sw2, sw1]")
+    edit("{between: [sw1, sw2], vlans: [44]}", link)
     run_import()
     assert differences() == set()
 

@@ -1,4 +1,4 @@
-"""What is set for single ports: router ports, groups and fast leave, by the names of who is there."""
+"""What is set for single ports: router ports, groups and fast leave."""
 
 from pathlib import Path
 
@@ -40,30 +40,30 @@ vlan 44
 """
 
 
-def test_neighbours_stand_for_their_ports(drafted):
+def test_settings_name_the_ports_that_are_in_use(drafted):
     _, network = drafted(core__cfg=CATALYST, edge__cfg=PROCURVE)
     core, edge = (network["switches"][name]["vlans"]["44"] for name in ("core", "edge"))
-    assert core["router_ports"] == ["edge"]
-    assert core["static_groups"] == {"239.192.3.20": ["n1"]}
-    assert core["mld"]["static_groups"] == {"ff15::44": ["n1"]}
-    assert edge["fast_leave_ports"] == ["n2"]
+    assert core["router_ports"] == ["GigabitEthernet1/0/24"]
+    assert core["static_groups"] == {"239.192.3.20": ["GigabitEthernet1/0/1"]}
+    assert core["mld"]["static_groups"] == {"ff15::44": ["GigabitEthernet1/0/1"]}
+    assert edge["fast_leave_ports"] == ["1"]
 
 
 def test_a_trunk_without_the_vlan_leads_to_no_router(drafted):
     edge = CATALYST.replace("core", "edge")
     edge = edge.replace("edge\n sw", "core\n switchport trunk allowed vlan 5\n sw")
     _, network = drafted(core__cfg=CATALYST, edge__cfg=edge)
-    assert "router_ports" not in network["switches"]["core"]["vlans"]["44"]
+    assert "router_ports" not in network["switches"]["edge"]["vlans"]["44"]
 
 
 def test_a_node_that_somebody_moved_is_at_the_port_no_more(drafted, tmp_path):
     text, _ = drafted(core__cfg=CATALYST, edge__cfg=PROCURVE)
     file = tmp_path / "x.scenario.yaml"
-    moved = text.replace("n1: {on: core,", "n1: {on: edge,")
+    moved = text.replace('n1: {on: "core:GigabitEthernet1/0/1",', "n1: {on: edge, vlan: 44,")
     assert moved != text
     file.write_text(moved, encoding="utf-8")
     names = ["core.cfg", "edge.cfg", "corosync.conf", "-o", str(file)]
     assert CliRunner().invoke(command, names, catch_exceptions=False).exit_code == 0
     again = Path(file).read_text(encoding="utf-8")
-    assert "router_ports: [edge]" in again
+    assert "router_ports: [GigabitEthernet1/0/24]" in again
     assert "static_groups" not in again

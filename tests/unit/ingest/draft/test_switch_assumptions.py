@@ -22,6 +22,7 @@ interface GigabitEthernet1/0/24
 """
 LEFT, RIGHT = SWITCH.format("left", "n1", "right"), SWITCH.format("right", "n2", "left")
 NODE, PRINTER, UPLINK = (f"interface GigabitEthernet1/0/{number}\n" for number in (1, 2, 24))
+SVI = "interface Vlan{0}\n ip address 10.{0}.0.2 255.255.255.0\n"
 
 
 @pytest.fixture
@@ -51,17 +52,12 @@ def test_settings_of_other_ports_and_vlans_are_left_out(assumptions, extra):
 @pytest.mark.parametrize(
     ("block", "line", "kind"),
     [
-        (NODE, "shutdown", "not-modelled"),
-        (NODE, "switchport protected", "not-modelled"),
-        (NODE, "storm-control multicast level 0.00", "not-modelled"),
+        (NODE, "storm-control multicast level 1.00", "not-modelled"),
         (NODE, "switchport mode dot1q-tunnel", "not-modelled"),
         (NODE, "frobnicate", "not-parsed"),
-        (UPLINK, "shutdown", "not-modelled"),
-        (UPLINK, "switchport trunk native vlan 44", "not-modelled"),
         (UPLINK, "spanning-tree bpduguard enable", "not-modelled"),
-        ("vlan 44\n", "state suspend", "not-modelled"),
         (
-            "ip igmp snooping querier\ninterface Vlan44\n ip address 10.44.0.2 255.255.255.0\n",
+            "ip igmp snooping querier\n" + SVI.format(10) + SVI.format(44),
             "shutdown",
             "not-modelled",
         ),

@@ -17,11 +17,13 @@ from multicast_harness.ingest.configs._unmodelled import (
 )
 from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.base.model import (
+    AclEntry,
     Device,
     Port,
     RoutedInterface,
     State,
     StaticGroup,
+    StormLimit,
     Vlan,
 )
 from multicast_harness.ingest.configs.read import read
@@ -82,6 +84,11 @@ def svi(device):
     return device.routed["Vlan40"]
 
 
+def vlan(device):
+    return device.vlans[40]
+
+
+ACL = assign(itself, acls={"A": (AclEntry(action="deny", protocol="igmp"),)})
 ROUTER = assign(svi, pim="sparse")
 IPV6 = assign(svi, has_ipv6=True, runs_mld=True)
 CHANGES = {
@@ -92,7 +99,26 @@ CHANGES = {
     (Port, "mtu"): (assign(host_port, mtu=1400),),
     (Port, "is_down"): (assign(uplink, is_down=True),),
     (Port, "lag"): (assign(host_port, mtu=None, lag=UPLINK), assign(uplink, mtu=1400)),
-    (Port, "bundling"): (assign(uplink, bundling="static"),),
+    (Port, "bundling"): (assign(uplink, lacp="", bundling="lacp"), assign(uplink, bundling="static")),
+    (Port, "lacp"): (assign(uplink, lacp="passive"),),
+    (Port, "mlag"): (assign(uplink, mlag=1),),
+    (Port, "protected"): (assign(host_port, protected=True),),
+    (Port, "promiscuous"): (assign(host_port, promiscuous=True),),
+    (Port, "acl_in"): (ACL, assign(host_port, acl_in="A")),
+    (Port, "acl_out"): (ACL, assign(host_port, acl_out="A")),
+    (Port, "storm_control"): (assign(host_port, storm_control=StormLimit(level=5, unit="pps")),),
+    (Port, "refused_groups"): (assign(host_port, refused_groups=("239.0.0.0/8",)),),
+    (Port, "is_tagged_only"): (assign(uplink, is_tagged_only=True),),
+    (Port, "lines"): (assign(host_port, lines={"port": 99}),),
+    (RoutedInterface, "acl_in"): (ACL, assign(svi, acl_in="A")),
+    (RoutedInterface, "acl_out"): (ACL, assign(svi, acl_out="A")),
+    (RoutedInterface, "lines"): (assign(svi, is_down=True), assign(svi, lines={"state": 99})),
+    (Vlan, "is_down"): (assign(vlan, is_down=True),),
+    (Vlan, "private"): (assign(vlan, primary=39), assign(vlan, private="isolated")),
+    (Vlan, "primary"): (assign(vlan, private="isolated"), assign(vlan, primary=39)),
+    (Vlan, "lines"): (assign(vlan, is_down=True), assign(vlan, lines={"state": 99})),
+    (Device, "acls"): (assign(host_port, acl_in="A"), ACL),
+    (Device, "lists_vlans"): (assign(itself, vlans={}, lists_vlans=False), assign(itself, lists_vlans=True)),
     (Port, "description"): (assign(host_port, description="other"),),
     (Port, "members"): (
         assign(lambda device: device.ports["GigabitEthernet1/0/24"], is_down=True),
@@ -112,7 +138,7 @@ CHANGES = {
     (Device, "mtu"): (assign(itself, mtu=9000),),
     (Device, "header"): (assign(itself, mtu=9000), assign(itself, header=18)),
     (Device, "packet"): (assign(host_port, mtu=1500), assign(itself, packet=9000)),
-    (Device, "platform"): (assign(itself, vlans={41: Vlan(number=41)}), assign(itself, platform="procurve")),
+    (Device, "platform"): (assign(itself, platform="procurve"),),
     (Device, "vlans"): (assign(itself, vlans={41: Vlan(number=41)}),),
     (Device, "snooping"): (assign(lambda device: device.snooping, state=State.DISABLED),),
     (Device, "querier"): (assign(lambda device: device.querier, state=State.DISABLED),),
@@ -121,7 +147,13 @@ CHANGES = {
 }
 """For each consumed field: the edits that prepare the switch, then the edit that must have an effect."""
 NOT_DRAFTED = {
-    Port: {"name": "key", "lacks_members": "label", "settings": "tested by key"},
+    Port: {
+        "name": "key",
+        "lacks_members": "label",
+        "settings": "tested by key",
+        "speed": "only for storm control by bandwidth, which is reported",
+        "is_peer_link": "tested with an MLAG pair",
+    },
     RoutedInterface: {
         "name": "key",
         "description": "label",
@@ -131,11 +163,13 @@ NOT_DRAFTED = {
     Vlan: {
         "number": "key",
         "name": "label",
-        "is_down": "reported as suspended",
         **dict.fromkeys(("tagged", "untagged", "trunk_groups"), "the parser copies it to the ports"),
         "mtu": "ProCurve's parser copies it to the ports; elsewhere it applies only to routed packets",
     },
     Device: {
+        "mlag_domain": "tested with an MLAG pair",
+        "stack_members": "a stack is one switch",
+        "lines": "label",
         **dict.fromkeys(("release", "product"), "the parser derives defaults from it"),
         **dict.fromkeys(("ports", "lags", "routed", "named"), "container"),
         **dict.fromkeys(("bridges", "vlan_ifs"), "RouterOS's parser copies it to the ports and features"),
@@ -195,6 +229,8 @@ def test_the_lines_of_unmodelled_settings_are_found(case):
     ledger = configuration.ledger
     for owner, settings in all_settings(configuration.device):
         for key in settings.keys() - CONSUMED.get(owner, set()) - DERIVED.get(owner, set()) - PER_PORT.keys():
+            if key == "multi_chassis" and any(lag.mlag for lag in configuration.device.lags.values()):
+                continue  # transcribed as Port.mlag
             setting = UNMODELLED[key.removeprefix("no_")]
             lines = [
                 line

@@ -88,7 +88,7 @@ def test_vlans_that_a_person_uses_stay(imported):
 
 def test_a_node_keeps_the_address_that_a_switch_has_now(imported):
     _, path = imported(SWITCH + "interface Vlan44\n ip address 10.0.44.1 255.255.255.0\n")
-    assert "a: {on: core, vlan: 44, address: 10.0.44.101}" in path.read_text(encoding="utf-8")
+    assert ", address: 10.0.44.101}  # " in path.read_text(encoding="utf-8")
     imported(SWITCH + "interface Vlan44\n ip address 10.0.44.101 255.255.255.0\n")
     assert "vlans: {44: {}}" in path.read_text(encoding="utf-8")
     assert build_all(path)
@@ -110,9 +110,7 @@ def test_cables_of_a_bridge_stay_where_a_person_put_them(imported, tmp_path):
     host = tmp_path / "a.interfaces"
     host.write_text(HOST, encoding="utf-8")
     _, path = imported(SWITCH, str(host))
-    mine = path.read_text(encoding="utf-8").replace(
-        "[core.44, core.44]}", "[core.44, edge.44]}  # seen in the rack"
-    )
+    mine = path.read_text(encoding="utf-8").replace(" core.44]}", " edge.44]}  # seen in the rack")
     mine = mine.replace("    a-vmbr0:", "    edge: {profile: cisco-catalyst, vlans: [44]}\n    a-vmbr0:")
     mine = mine.replace("  nodes:", "  links: [[core, edge]]\n  nodes:")
     assert "edge.44" in mine
@@ -120,8 +118,8 @@ def test_cables_of_a_bridge_stay_where_a_person_put_them(imported, tmp_path):
     host.write_text(HOST + " bridge-mcquerier 1\n", encoding="utf-8")
     imported(SWITCH, str(host))
     written = path.read_text(encoding="utf-8")
-    assert "[core.44, edge.44]}  # seen in the rack" in written
-    assert "querier: on\n      bond: " in written
+    assert " edge.44]}  # seen in the rack" in written
+    assert "querier: on\n      ports:" in written
 
 
 def test_the_scenario_itself_may_be_among_the_files(imported, tmp_path):
@@ -148,9 +146,9 @@ def test_nodes_and_cables_that_are_new_are_told(imported, tmp_path):
         SWITCH.replace("core", "edge").replace("description a", "description b"), encoding="utf-8"
     )
     done, _ = imported(SWITCH, str(other))
-    told = done.stdout.partition("the following entries are new; add them to ")[2]
-    assert "  nodes:\n    b: {on: edge, vlan: 44}" in told
+    told = done.stdout.partition("the following entries are new")[2]
+    assert '  nodes:\n    b: {on: "edge:' in told
     assert "  links:\n    - [core, edge]\n" in told
-    assert "b: {on: edge" not in path.read_text(encoding="utf-8")
+    assert "b: {on:" not in path.read_text(encoding="utf-8")
     again, _ = imported(SWITCH)
     assert "entries are new" not in again.stdout

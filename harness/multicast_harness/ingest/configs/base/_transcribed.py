@@ -28,4 +28,5 @@ class PortFeature(Enum):
     SVI_ACL = auto()
 
 
-TRANSCRIBED: frozenset[PortFeature] = frozenset()
+TRANSCRIBED: frozenset[PortFeature] = frozenset(PortFeature) - {PortFeature.STORM_BANDWIDTH}
+"""A scenario limits packets per second, so a limit on bandwidth would depend on the size of the packets."""

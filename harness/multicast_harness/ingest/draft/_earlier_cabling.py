@@ -1,0 +1,50 @@
+"""Carries the cabling of an earlier draft over to a changed configuration."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness.ingest.draft._port_index import PortIndex
+from multicast_harness.ingest.draft.attachment_points import AttachmentPoint, _place
+from multicast_harness.ingest.draft.cabling import DiscoveredLinks
+from multicast_harness.ingest.draft.model import _NodeCable
+
+
+def node_cables(places: Sequence[AttachmentPoint], ends: Sequence[tuple[str, str]]) -> Iterator[_NodeCable]:
+    """Yield the cables of a node. ``ends`` are the switch ports that it was attached to."""
+    for switch, port in ends:
+        own = [place for place in places if place.switch == switch]
+        exact = [place for place in own if place.name == port]
+        in_lag = [place for place in own if place.lag is not None and port in place.lag.members]
+        if candidates := exact or in_lag:
+            yield _NodeCable(switch=switch, port=port, why=candidates[0].why, interface=candidates[0].said)
+
+
+def carried_over(
+    earlier: Sequence[_NodeCable],
+    found: Sequence[AttachmentPoint],
+    *,
+    node: str,
+    index: PortIndex,
+    discovered: DiscoveredLinks,
+    vlan: int | None,
+) -> tuple[AttachmentPoint, ...]:
+    """Return the ports of a node after a change. ``found`` are the ports that the new input names.
+
+    A neighbour table moves a cable. Descriptions move it only if no earlier port names the node any longer,
+    and a newly named port forwards the cluster's VLAN.
+    """
+    kept = []
+    for cable in (cable for cable in earlier if cable.switch in index.devices):
+        port = index.parsed(cable.switch, cable.port) if cable.port else None
+        if port is None or not discovered.contradicts(cable.switch, port, node):
+            place = _place(index.devices[cable.switch], cable.switch, port, vlan, cable.why, cable.interface)
+            kept.append(replace(place, is_certain=True))
+
+    def groups(places: Sequence[AttachmentPoint]) -> set[tuple[str, str]]:
+        return {(place.switch, index.group(place.switch, place.name).name) for place in places}
+
+    is_still_named = not groups(kept).isdisjoint(groups(found))
+    is_moved = bool(discovered.leading_to(node)) or any(index.forwards(*end, vlan) for end in groups(found))
+    return tuple(found) if not kept or (is_moved and not is_still_named) else tuple(kept)

@@ -1,0 +1,226 @@
+"""Transcribes the Linux bridge of a host, with the VLAN devices above and below it.
+
+============================  ==============================================================================
+Interface stack               Scenario
+============================  ==============================================================================
+VLAN-aware bridge             The uplink has its PVID and VLAN list, and ``vlan_snooping`` is always written.
+Plain bridge that sees tags   ``vlan_aware: off``. The address is on a VLAN device, or the uplink is a trunk.
+Bridge on a VLAN device       A bridge with one VLAN, which is tagged on its uplink.
+Plain bridge without tags     A bridge without VLANs.
+============================  ==============================================================================
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
+
+from multicast_harness.ingest.configs.base.model import Bridge, Feature, Port, State
+from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges
+from multicast_harness.ingest.configs.linux.links import OVS
+from multicast_harness.ingest.draft._host_path import HostPath
+from multicast_harness.ingest.draft._port_index import member_vlans, untagged_vlan, vlan_set
+from multicast_harness.ingest.draft._switch_entries import vlan_keys
+from multicast_harness.ingest.draft.bridges import _bridge_name, _settings
+from multicast_harness.ingest.draft.model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
+from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
+
+_Entry = dict[str, ScenarioValue]
+VLAN_QUERIER_KEYS = {"interval": "query_interval", "version": "igmp_version"} | {
+    key: key
+    for key in (
+        *("max_response", "startup_interval", "startup_count"),
+        *("other_querier_interval", "membership_interval"),
+    )
+}
+"""Maps the settings of ``bridge vlan global set`` that are transcribed to those of a whole bridge."""
+_DEFAULT_BOND = "bond0"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class HostBridge:
+    """A node behind its own bridge. ``link`` is None if the uplink is a bond.
+
+    ``uplink`` has the VLANs of the bridge's uplink. It is None unless the bridge forwards tagged frames.
+    """
+
+    node: DraftNode
+    switch: DraftSwitch
+    link: DraftLink | None
+    uplink: Port | None = None
+
+    @property
+    def ends(self) -> tuple[tuple[str, str], ...]:
+        """The switch ports that the bridge is connected to."""
+        return self.switch.ends if self.link is None else self.link.ends[:1]
+
+    def with_vlans(self, vlans: Iterable[int]) -> DraftSwitch:
+        """Return the bridge with further VLANs if it forwards tagged frames."""
+        own = self.switch.settings.get("vlans")
+        if self.uplink is None or not isinstance(own, Mapping):
+            return self.switch
+        numbers = sorted({*vlans, *map(int, own)})
+        listed: _Entry = {str(number): own.get(str(number), {}) for number in numbers}
+        return replace(self.switch, settings={**self.switch.settings, "vlans": listed})
+
+
+def host_bridge(node: DraftNode, path: HostPath, *, is_on_trunk: bool = False) -> HostBridge | None:
+    """Move a node behind its bridge, or return None if the node has no bridge that can affect it.
+
+    ``node`` is attached to its switch. ``is_on_trunk`` specifies whether its port there is a trunk.
+    """
+    bridge = path.way.bridge
+    if bridge is None or (bridge.kind == OVS and bridge.snooping.is_on is False):
+        return None
+    has_vlans = node.vlan is not None and has_vlan_filter(path, bridge)
+    is_plain = node.vlan is not None and is_transparent(path, bridge) and (node.tagged or is_on_trunk)
+    if has_vlans or is_plain:
+        return _with_tags(node, path, bridge)
+    return _inside_one_vlan(node, path, bridge)
+
+
+def has_vlan_filter(path: HostPath, bridge: Bridge) -> bool:
+    """Return whether the VLAN filter of a bridge is transcribed."""
+    return bridge.vlan_aware and is_transparent(path, bridge)
+
+
+def is_transparent(path: HostPath, bridge: Bridge) -> bool:
+    """Return whether a bridge is the node's Linux bridge and receives frames with the switch's tags."""
+    is_own = bridge is path.way.bridge and bridge.kind != OVS and bridge.name in path.layers
+    return is_own and not path.tags(path.below(bridge.name))
+
+
+def snoops_per_vlan(bridge: Bridge) -> bool:
+    """Return whether ``mcast_vlan_snooping`` is in effect. The kernel accepts it only with VLAN filtering."""
+    return bridge.vlan_aware and bool(bridge.settings.get("vlan_snooping"))
+
+
+def _inside_one_vlan(node: DraftNode, path: HostPath, bridge: Bridge) -> HostBridge:
+    """Return a bridge whose frames are untagged, although a VLAN device below it may tag them."""
+    uplink = _uplink_name(path, bridge)
+    is_tagged = node.tagged and any(port for _, port in node.ends)
+    settings = _multicast_settings(node, path, bridge, uplink)
+    port: _Entry = {}
+    if is_tagged:
+        settings["vlans"] = {str(node.vlan): {}}
+        port = vlan_keys(Port(name=uplink, mode="trunk", allowed=str(node.vlan)))
+    settings["ports"] = {uplink: port | _lines(path, bridge, uplink, port)}
+    moved = replace(node, vlan=node.vlan if is_tagged else None, tagged=False)
+    return _connect(node, moved, path, settings, far_vlan=node.vlan)
+
+
+def _with_tags(node: DraftNode, path: HostPath, bridge: Bridge) -> HostBridge:
+    """Return a bridge that forwards tagged frames."""
+    uplink = _uplink_port(path, bridge)
+    pvid = bridge.settings.get("pvid", bridge.settings.get("default_pvid")) if bridge.vlan_aware else None
+    own_vlan = node.vlan if node.tagged else pvid if isinstance(pvid, int) and pvid else DEFAULT_VLAN
+    vlans: _Entry = {str(own_vlan): {}}
+    if snoops_per_vlan(bridge):
+        kernel_defaults = replace(bridge, querier=State.DEFAULT_DISABLED, settings={}, port_options={})
+        settings = _multicast_settings(node, path, kernel_defaults, uplink.name)
+        vlans |= _per_vlan_settings(path, bridge)
+    else:
+        settings = _multicast_settings(node, path, bridge, uplink.name)
+    is_filtered = bridge.vlan_aware or uplink.allowed != "all"
+    port = vlan_keys(uplink) if is_filtered else {}
+    settings |= {} if is_filtered else {"vlan_aware": False}
+    settings |= {"vlan_snooping": snoops_per_vlan(bridge), "vlans": vlans}
+    settings["ports"] = {uplink.name: port | _lines(path, bridge, uplink.name, port)}
+    far_vlan = node.vlan if not node.tagged or untagged_vlan(uplink) == own_vlan else None
+    return replace(_connect(node, replace(node, vlan=own_vlan), path, settings, far_vlan), uplink=uplink)
+
+
+def _uplink_name(path: HostPath, bridge: Bridge) -> str:
+    below = path.below(bridge.name) if bridge.name in path.layers else ()
+    return next(iter(below), "") or path.way.port or "uplink"
+
+
+def _uplink_port(path: HostPath, bridge: Bridge) -> Port:
+    """Return the VLANs that the bridge receives on its uplink.
+
+    A VLAN device on the uplink, such as bond0.20 beside vmbr0, takes its frames before the bridge does.
+    """
+    name = _uplink_name(path, bridge)
+    written = path.device.lags.get(name) or path.device.ports.get(name) or Port(name=name)
+    if not bridge.vlan_aware:
+        port = Port(name=name, mode="trunk", native=DEFAULT_VLAN, allowed="all")
+    elif written.mode == "trunk":
+        port = Port(name=name, mode="trunk", native=written.native or None, allowed=written.allowed or "none")
+    elif default_pvid := written.vlan or bridge.settings.get("default_pvid", DEFAULT_VLAN):
+        return Port(name=name, mode="access", vlan=int(default_pvid))
+    else:
+        return Port(name=name, mode="trunk", allowed="none")
+    beside = {device.vlan for device in path.vlan_devices if device.over == name} - {port.native}
+    allowed = member_vlans(port).difference(beside)
+    return replace(port, allowed="all" if allowed == vlan_set("all") else format_ranges(allowed) or "none")
+
+
+def _multicast_settings(node: DraftNode, path: HostPath, bridge: Bridge, uplink: str) -> _Entry:
+    """Return the bridge-wide settings. The node stands for the bridge device in per-port settings."""
+    found = _settings(bridge, bridge.address.partition("/")[0] if path.way.address else node.address)
+    if bridge.snooping.is_on is False:
+        found = {"profile": found["profile"], "snooping": False}
+    elif bridge.kind != OVS:
+        options = bridge.port_options.get(uplink, {})
+        routers = {node.name: bridge.settings.get("router"), uplink: options.get("router")}
+        if permanent := tuple(name for name, mode in routers.items() if mode == "permanent"):
+            found["router_ports"] = permanent
+        if options.get("fast_leave"):
+            found["fast_leave_ports"] = (uplink,)
+    return found | ({"mtu": node.mtu} if node.mtu is not None else {})
+
+
+def _per_vlan_settings(path: HostPath, bridge: Bridge) -> _Entry:
+    """Return the settings of ``bridge vlan global set``."""
+    found: _Entry = {}
+    if bridge.snooping.is_on is False or not path.lines(bridge.name, "vlan global"):
+        return found
+    snooping, querier = path.device.snooping.vlans, path.device.querier.vlans
+    for number in {*snooping, *querier}:
+        own = querier.get(number, Feature())
+        renamed = {VLAN_QUERIER_KEYS.get(key, ""): value for key, value in own.settings.items()}
+        settings = _settings(Bridge(name=bridge.name, querier=own.state, settings=renamed), "")
+        del settings["profile"]
+        is_off = snooping.get(number, Feature()).state is State.DISABLED
+        found[str(number)] = {"snooping": False} if is_off else settings
+    return found
+
+
+def _lines(path: HostPath, bridge: Bridge, uplink: str, port: _Entry) -> _Entry:
+    """Return the source lines of the uplink. With ifupdown2, a port inherits the VLANs of its bridge."""
+    patterns = {
+        "port": rf"\b(?:{'|'.join(('ports', 'interfaces', 'addif', 'master', 'controller', 'bridge ?='))})",
+        "vlans": r"vids\b|bridge.trunk|\bvlans? ?[=:]|_VLANS|vlan add",
+        "native": r"pvid",
+        "vlan": r"bridge.access|pvid|vlan.?(?:aware|filtering)",
+    }
+    found: _Entry = {}
+    for key, pattern in patterns.items():
+        lines = path.lines(uplink, pattern) or path.lines(bridge.name, pattern)
+        if lines and (key in port or key == "port"):
+            found[key] = f"{path.way.host.ledger.source}:{lines[-1].number}"
+    return {"lines": found} if found else {}
+
+
+def _connect(
+    node: DraftNode, moved: DraftNode, path: HostPath, settings: _Entry, far_vlan: int | None
+) -> HostBridge:
+    """Connect a bridge in the place of its node. An unknown switch port is an access port in ``far_vlan``."""
+    bridge = path.way.bridge or Bridge(name="")
+    name, uplink = _bridge_name(node, bridge), _uplink_name(path, bridge)
+    suffix = "" if far_vlan is None else f".{far_vlan}"
+    bond, link = dict(node.bond), None
+    if bond:
+        bond["on"] = tuple(f"{switch}:{port}" if port else f"{switch}{suffix}" for switch, port in node.ends)
+        bond |= {} if uplink == _DEFAULT_BOND else {"port": uplink}
+    else:
+        vlan = None if node.port else far_vlan
+        link = DraftLink(between=(node.on, name), ports=(node.port, uplink), vlan=vlan, why=node.why)
+    why = f"connected through its local bridge {bridge.name}"
+    return HostBridge(
+        node=replace(moved, on=name, port="", bond={}, port_mtu=None, why=why),
+        switch=DraftSwitch(
+            name=name, title=path.way.host.platform.title, settings=settings, bond=bond, why=node.why
+        ),
+        link=link,
+    )

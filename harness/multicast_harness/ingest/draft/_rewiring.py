@@ -1,0 +1,254 @@
+"""Re-import of the ports to which nodes, host bridges and links are connected.
+
+An entry is updated if it stays on the same switches and the user has not edited its wiring. That is the case
+if the record of the previous import has its digest, or if it equals the outline that earlier releases wrote.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping, Set
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from multicast_harness.ingest.draft._differences import (
+    Data,
+    access_switches,
+    is_placed,
+    items,
+    link_ends,
+    mapping,
+    network_of,
+    nodes_of,
+    switch_of,
+)
+from multicast_harness.ingest.draft._import_record import digest_of
+from multicast_harness.ingest.draft._yaml_edit import normalized
+from multicast_harness.ingest.draft.model import Draft, DraftSwitch
+from multicast_harness.ingest.draft.text import _OF_HOSTS, _flow
+
+RECORD_GROUP = digest_of("wiring")
+_NODE_KEYS = ("on", "bond", "vlan", "tagged", "port_mtu")
+_LINK_KEYS = ("between", "vlan", "vlans", "mtu")
+_NUMBERED_PORT = re.compile(r'[":]p\d+"')
+_SUBJECT = 4
+"""The number of characters of a digest that identify its node or link."""
+
+
+@dataclass(kw_only=True)
+class Rewired:
+    """A scenario's network after its wiring was updated, and the draft to merge its switches with.
+
+    ``conflicts`` describes, by subject, the parts that had to stay in the form of earlier releases.
+    """
+
+    network: dict[str, Any]
+    draft: Draft
+    notes: list[str] = field(default_factory=list)
+    conflicts: dict[str, str] = field(default_factory=dict)
+
+
+def rewire(scenario: Data, draft: Draft, previous: Set[str]) -> Rewired:
+    """Update the wiring of a scenario. ``previous`` contains the digests of the previous import."""
+    network = mapping(scenario.get("network"))
+    result = Rewired(network=dict(network), draft=draft)
+    if draft.outline is None:
+        return result
+    subject = "ports of the switches"
+    has_ports = any("ports" in mapping(switch) for switch in mapping(network.get("switches")).values())
+    result.conflicts[subject] = ""
+    if not has_ports and _NUMBERED_PORT.search(json.dumps(normalized(scenario), default=str)):
+        result.draft = replace(draft.outline, switches=tuple(map(_without_ports, draft.outline.switches)))
+        result.conflicts[subject] = (
+            "the scenario refers to ports by number, such as p1, so the port settings of the input are not "
+            "applied; refer to the neighbours of these ports instead"
+        )
+        return result
+    drafted, outline = network_of(draft), network_of(draft.outline)
+    for node in draft.nodes:
+        written = mapping(mapping(result.network.get("nodes")).get(node.name))
+        is_same_place = access_switches(network, written) == access_switches(
+            drafted, drafted["nodes"][node.name]
+        )
+        old, new = _host(result.network, node.name), _host(drafted, node.name)
+        is_unedited = old == _host(outline, node.name) or _digest(node.name, old) in previous
+        is_downgrade = not is_placed(draft, node) and any(named_ports(_host_ends(old), network))
+        if written and is_same_place and is_unedited and old != new and not is_downgrade:
+            _replace_host(result, node.name, drafted)
+        else:
+            _keep_bridge_in_outline(result, node.on)
+    _replace_links(result, drafted, outline, previous)
+    return result
+
+
+def wiring_digests(draft: Draft, previous: Set[str] = frozenset()) -> set[str]:
+    """Return the digests of a draft's wiring, and the ``previous`` digests of all other nodes and links."""
+    network = network_of(draft)
+    found = {_digest(node.name, _host(network, node.name)) for node in draft.nodes}
+    found |= {_digest(sorted(ends), _wires(links)) for ends, links in _switch_links(network).items()}
+    subjects = {digest[:_SUBJECT] for digest in found}
+    return found | {digest for digest in previous if digest[:_SUBJECT] not in subjects}
+
+
+def ends_in(network: Data) -> Iterator[tuple[str, Any]]:
+    """Yield each link end of a network as it is written, with the ``vlan`` of its entry."""
+    hosts = (*nodes_of(network).values(), *map(mapping, mapping(network.get("routers")).values()))
+    nics = (mapping(nic) for host in hosts for nic in mapping(host.get("nics")).values())
+    switches = (
+        mapping(item) for key in ("switches", "bridges") for item in mapping(network.get(key)).values()
+    )
+    for device in (*hosts, *nics, *switches):
+        for end in (*items(device.get("on")), *items(mapping(device.get("bond")).get("on"))):
+            yield str(end), device.get("vlan")
+    for link in items(network.get("links")):
+        yield from ((str(end), mapping(link).get("vlan")) for end in _wire(link)["between"])
+
+
+def named_ports(ends: Iterator[str], network: Data) -> Iterator[tuple[str, str]]:
+    """Yield the switch and port of the link ends that name a port of a switch other than a host's bridge."""
+    for end in ends:
+        switch, port = switch_of(end), end.partition(":")[2]
+        entry = mapping(mapping(network.get("switches")).get(switch))
+        is_numbered = re.fullmatch(r"p\d+", port) and port not in mapping(entry.get("ports"))
+        if port and not is_numbered and entry.get("profile") not in _OF_HOSTS:
+            yield switch, port
+
+
+def _digest(subject: Any, wiring: Any) -> str:
+    return (
+        digest_of(repr(subject))[:_SUBJECT]
+        + digest_of(json.dumps(wiring, sort_keys=True, default=str))[_SUBJECT:]
+    )
+
+
+def _without_ports(switch: DraftSwitch) -> DraftSwitch:
+    omitted = {"ports", "acls", "mlag_peer", "storm_control", "refused_groups"}
+    return replace(
+        switch, settings={key: value for key, value in switch.settings.items() if key not in omitted}
+    )
+
+
+def _bridge_of(network: Data, name: str) -> str:
+    """Return the host bridge that a node is on, or an empty string."""
+    on = str(mapping(mapping(network.get("nodes")).get(name)).get("on"))
+    return on if mapping(mapping(network.get("switches")).get(on)).get("profile") in _OF_HOSTS else ""
+
+
+def _host(network: Data, name: str) -> dict[str, Any]:
+    """Return the wiring of a node and of its bridge, in a form that can be compared."""
+    node, bridge = mapping(mapping(network.get("nodes")).get(name)), _bridge_of(network, name)
+    return {
+        "node": normalized({key: node[key] for key in _NODE_KEYS if key in node}),
+        "bond": normalized(mapping(mapping(mapping(network.get("switches")).get(bridge)).get("bond"))),
+        "links": _wires(_uplinks(network, bridge)),
+    }
+
+
+def _host_ends(host: Data) -> Iterator[str]:
+    node = mapping(host["node"])
+    places = (node, mapping(node.get("bond")), mapping(host["bond"]))
+    yield from (str(end) for place in places for end in items(place.get("on")))
+    yield from (str(end) for link in host["links"] for end in link["between"])
+
+
+def _uplinks(network: Data, bridge: str) -> list[Any]:
+    return [link for link in items(network.get("links")) if bridge in link_ends(link)] if bridge else []
+
+
+def _wire(link: Any) -> dict[str, Any]:
+    settings = link if isinstance(link, Mapping) else {"between": link}
+    return {key: settings[key] for key in _LINK_KEYS if key in settings} | {
+        "between": items(settings.get("between"))
+    }
+
+
+def _wires(links: list[Any]) -> list[Any]:
+    return [normalized(_wire(link)) for link in links]
+
+
+def _switch_links(network: Data) -> dict[frozenset[str], list[Any]]:
+    """Return the entries of ``links`` by the switches that they connect, without those of host bridges."""
+    switches = mapping(network.get("switches"))
+    found: dict[frozenset[str], list[Any]] = {}
+    for link in items(network.get("links")):
+        if not any(mapping(switches.get(name)).get("profile") in _OF_HOSTS for name in link_ends(link)):
+            found.setdefault(link_ends(link), []).append(link)
+    return found
+
+
+def _replace_links(result: Rewired, drafted: Data, outline: Data, previous: Set[str]) -> None:
+    written, outlined = _switch_links(result.network), _switch_links(outline)
+    for ends, new in _switch_links(drafted).items():
+        old = written.get(ends, [])
+        is_unedited = (
+            _wires(old) == _wires(outlined.get(ends, [])) or _digest(sorted(ends), _wires(old)) in previous
+        )
+        has_ports = any(":" in str(end) for link in new for end in _wire(link)["between"])
+        if old and is_unedited and has_ports and _wires(old) != _wires(new):
+            _substitute(result, old, new)
+            result.notes.append(
+                f"link between {' and '.join(sorted(ends))}: now {', '.join(map(_flow, new))}"
+            )
+            if len(new) > len(old) and result.draft.has_ring:
+                result.network.setdefault("spanning_tree", True)
+
+
+def _substitute(result: Rewired, old: list[Any], new: list[Any]) -> None:
+    """Replace some entries of ``links``. Their other settings, such as impairments, are kept."""
+    replacements = list(new)
+    for position, link in enumerate(old[: len(new)]):
+        if others := {key: value for key, value in mapping(link).items() if key not in _LINK_KEYS}:
+            replacements[position] = _wire(new[position]) | others
+    links = items(result.network.get("links"))
+    position = links.index(old[0]) if old else len(links)
+    links = [*links[:position], *replacements, *(link for link in links[position:] if link not in old)]
+    if links:
+        result.network["links"] = links
+    else:
+        result.network.pop("links", None)
+
+
+def _replace_host(result: Rewired, name: str, drafted: Data) -> None:
+    network, new = result.network, drafted["nodes"][name]
+    old_bridge, bridge = _bridge_of(network, name), _bridge_of(drafted, name)
+    nodes, switches = dict(mapping(network.get("nodes"))), dict(mapping(network.get("switches")))
+    if old_bridge not in {"", bridge} or (not old_bridge and bridge in switches):
+        return  # the bridge may have other users, so the difference is reported instead
+    _substitute(result, _uplinks(network, old_bridge), _uplinks(drafted, bridge))
+    if bridge:
+        entry = dict(mapping(switches.get(bridge, drafted["switches"][bridge])))
+        bond = drafted["switches"][bridge]["bond"]
+        if "vlans" not in entry and "vlans" in drafted["switches"][bridge]:
+            guests = (guest for guest, own in nodes.items() if mapping(own).get("on") == bridge)
+            nodes |= {guest: {"vlan": new["vlan"], **nodes[guest]} for guest in guests}
+        entry.pop("bond", None)
+        switches[bridge] = entry | ({"bond": bond} if bond else {})
+    wiring = {key: new[key] for key in _NODE_KEYS if key in new}
+    nodes[name] = wiring | {key: value for key, value in nodes[name].items() if key not in _NODE_KEYS}
+    network |= {"nodes": nodes, "switches": switches}
+    ends = ", ".join(dict.fromkeys(_host_ends(_host(drafted, name))))
+    result.notes.append(f"{name}: updated its connection ({ends})")
+    result.conflicts[f"VLANs of {bridge}"] = ""
+
+
+def _keep_bridge_in_outline(result: Rewired, name: str) -> None:
+    """Keep a bridge untagged if the user has edited the wiring that an earlier release wrote for it."""
+    written = mapping(mapping(result.network.get("switches")).get(name))
+    draft = result.draft
+    own = next((switch for switch in draft.switches if switch.name == name), None)
+    if written.get("profile") not in _OF_HOSTS or own is None or draft.outline is None:
+        return
+    result.conflicts[f"VLANs of {name}"] = ""
+    if "ports" in written:
+        return
+    flat = next((switch for switch in draft.outline.switches if switch.name == name), None)
+    flat = flat or replace(own, settings={"profile": own.settings["profile"], "snooping": False})
+    result.draft = replace(
+        draft, switches=tuple(flat if switch is own else switch for switch in draft.switches)
+    )
+    if "vlan_snooping" in own.settings:
+        result.conflicts[f"VLANs of {name}"] = (
+            "the bridge carries tagged VLANs, but stays untagged because its wiring was edited; "
+            "import into a new file to model them"
+        )
