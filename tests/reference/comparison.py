@@ -26,8 +26,8 @@ TOLERANCE_S = 20
 SETTLED_S = 45
 """Earlier losses are not compared.
 
-The reference switch floods reports during its first 10 s, which suppresses the reports of random members until
-the second query. The measurements of two kernels differ in the same way.
+The reference switch floods reports during its first 10 s, which suppresses the reports of random members
+until the second query. The measurements of two kernels differ in the same way.
 """
 _MCAST = Path(sys.executable).with_name("mcast")
 _WITHOUT_BOOLEANS = {
