@@ -193,9 +193,12 @@ CASES = {
         cause=("has a limit of 0",),
     ),
     "igmp-filter": FilterCase(
-        network=_one_switch("refused_groups: {239.192.0.0/16: e3}"),
+        network=_one_switch(
+            "refused_groups: {239.192.0.0/16: e3}",
+            "e1: {}, e2: {}, e3: {lines: {refused_groups: 'sw.cfg:4'}}",
+        ),
         multicast="a>c b>c",
-        cause=("group filter",),
+        cause=("group filter", "sw.cfg:4"),
     ),
     "docker": FilterCase(
         network=_bridge("iptables: -P FORWARD DROP"),

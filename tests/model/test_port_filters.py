@@ -2,11 +2,12 @@
 
 import pytest
 from multicast_harness.analysis.explanation.trace import explain
+from multicast_harness.analysis.verdicts.judge import judge
 from multicast_harness.engine.runner import plan_file
 from multicast_harness.errors import ScenarioError
 
 from tests.model.filter_cases import CASES, scenario_text
-from tests.model.predicted import history_of, plan_of
+from tests.model.predicted import history_of, plan_of, records_of
 
 
 def lost_pairs(plan, cast):
@@ -44,15 +45,46 @@ def test_individually_simulated_datagrams_are_filtered_alike(tmp_path, name):
     assert lost_pairs(plan, "unicast") == set(case.unicast.split())
 
 
-@pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.cause and case.multicast])
+@pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.cause])
 def test_the_cause_names_the_filter(tmp_path, name):
     case = CASES[name]
     plan = plan_of(tmp_path, scenario_text(case))
     history = history_of(plan)
-    for stream in plan.streams[:1]:
+    for stream in plan.streams:
         for pair in getattr(case, stream.cast.value).split():
             summary = explain(history, stream, *pair.split(">"), 19.0).summary
             assert all(phrase in summary for phrase in case.cause), (pair, summary)
+
+
+@pytest.mark.parametrize(
+    ("transport", "entry"),
+    [
+        ("udpu", "destination_ports: 5405"),
+        ("udp", "source_ports: 5404"),
+        ("udp", "destination: 10.77.0.0/16"),
+    ],
+    ids=["unicast-cluster", "source-port", "token-only"],
+)
+def test_a_split_cluster_is_traced_to_the_acl(tmp_path, transport, entry):
+    text = f"""
+        scenario: One node's packets are denied
+        source: a test
+        duration: 10s
+        network:
+          switches:
+            sw:
+              profile: class-b
+              querier: on
+              ports: {{e3: {{acl_in: X}}}}
+              acls: {{X: [{{action: deny, protocol: udp, {entry}, line: "sw.cfg:7"}}, {{action: permit}}]}}
+          nodes: {{a: {{on: sw}}, b: {{on: "sw:e3"}}}}
+        traffic: {{ring: {{corosync: all, cluster_name: pve, transport: {transport}}}}}
+        expect: [{{cluster: ring, at: 9s, ring: whole}}]
+    """
+    plan = plan_of(tmp_path, text)
+    (verdict,) = judge(plan, records_of(plan))
+    assert "drops the datagrams from b" in verdict.cause
+    assert "sw.cfg:7" in verdict.cause
 
 
 def test_filters_survive_the_plan_file(tmp_path):

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness.analysis.explanation import rules
+from multicast_harness.analysis.explanation._filters import describe_port
 from multicast_harness.analysis.explanation._reasons import consequence, root_cause
 from multicast_harness.analysis.explanation._shared_querier import explain_pruning_without_queries
 from multicast_harness.analysis.explanation.bonds import last_failover
@@ -383,9 +384,9 @@ def _why_rejected(case: TracedDatagram, switch: str, port: str, config: Snooping
     ):
         return ignores_any_source(case, switch)
     if any(group_filter.includes(case.stream.group, port) for group_filter in config.refused_groups):
+        place = describe_port(case, switch, port, "refused_groups")
         return root_cause(
-            f"a group filter on {switch} rejects reports for {case.group} on port "
-            f"{case.towards(switch, port)} (refused_groups)",
+            f"a group filter on {switch} rejects reports for {case.group} on {place} (refused_groups)",
             rules.SET_BY_SCENARIO,
         )
     if config.no_members_on_router_ports and port in case.tables(switch).router_ports:

@@ -13,7 +13,6 @@ from ipaddress import ip_address
 from typing import assert_never
 
 from multicast_harness.analysis.explanation import rules
-from multicast_harness.analysis.explanation._filters import filter_hop
 from multicast_harness.analysis.explanation._reasons import cause_of_drop, root_cause, root_causes, sentences
 from multicast_harness.analysis.explanation.members import explain_missing_member
 from multicast_harness.analysis.explanation.model import Hop, HopKind
@@ -55,9 +54,6 @@ _MAX_REASONS = 5
 
 def switch_hop(case: TracedDatagram, switch: str, port: str) -> Hop:
     """Return the switch's decision about forwarding the datagram through ``port``."""
-    came_in = next((link.far for link in case.path_between() if link.far.device == switch), None)
-    if came_in is not None and (filtered := filter_hop(case, came_in, port)) is not None:
-        return filtered
     config = case.behaviour(switch)
     if config is None:
         why = f"{switch} does not support MLD snooping and floods all IPv6 multicast"

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from multicast_harness.analysis.explanation._configured_names import with_configured_names, with_port_names
+from multicast_harness.analysis.explanation._filters import filter_hop
 from multicast_harness.analysis.explanation._port_faults import port_vlans, separating_faults
 from multicast_harness.analysis.explanation._reasons import root_causes, sentences, with_chassis_names
 from multicast_harness.analysis.explanation.bonds import describe_active_interface
@@ -146,6 +147,8 @@ def _switch(case: TracedDatagram, came_in: End, port: str) -> Hop:
         return Hop(kind=HopKind.CABLE, device=switch, port=port, passes=True, why=why)
     if (vxlan := vxlan_of(case, switch)) is not None:
         return vxlan_hop(case, vxlan, came_in.port, port)
+    if (filtered := filter_hop(case, came_in, port)) is not None:
+        return filtered
     if case.stream.cast is Cast.MULTICAST:
         hop = switch_hop(case, switch, port)
         storm = explain_storm_control(case, came_in) if hop.passes else ""

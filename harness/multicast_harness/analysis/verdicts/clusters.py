@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
@@ -116,7 +117,23 @@ def _first_lost(history: History, cluster: PlanCorosync, at_s: float) -> Violati
                 found.append((missing, Violation(pair=pair, number=number, arrived=False, what=description)))
     earliest_s = min((violation.at_s for _, violation in found), default=0.0)
     near = [entry for entry in found if entry[1].at_s <= earliest_s + cluster.period_s + cluster.uneven_s]
-    return max(near, key=lambda entry: entry[0], default=(0, None))[1]
+    worst = max(near, key=lambda entry: entry[0], default=(0, None))[1]
+    return None if worst is None else _with_failing_path(history, worst)
+
+
+def _with_failing_path(history: History, lost: Violation) -> Violation:
+    """Return the violation for the direction and kind of traffic that the network drops, if there is one.
+
+    A fault in one direction, or one that affects only the unicast token, stops the messages in both.
+    """
+    from multicast_harness.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
+
+    pair = lost.pair
+    for stream in dict.fromkeys((pair.stream, replace(pair.stream, cast=Cast.UNICAST))):
+        for sender, receiver in ((pair.sender, pair.receiver), (pair.receiver, pair.sender)):
+            if not explain(history, stream, sender, receiver, lost.at_s).passes:
+                return replace(lost, pair=replace(pair, stream=stream, sender=sender, receiver=receiver))
+    return lost
 
 
 def _cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:
