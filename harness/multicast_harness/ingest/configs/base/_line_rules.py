@@ -85,10 +85,14 @@ RULES = (
         r"switchport (?:protected(?:-port)?|isolated?|private-vlan|block multicast)|private-vlan|pvlan",
         r"port-isolate|protected-port|filter source-port|portfilter|isolate-list",
     ),
+    _unmodelled("disabling layer 2 switching", r"route-only"),
     _unmodelled(
         "port mirroring",
         r"monitor session|switchport monitor|port monitor|mirror(?:-port|ing-group)?|observe-port",
         r"remote-span|\S+-options analyzer",
+    ),
+    _rule(
+        Impact.NONE, "filters only the management port", r"apply access-list \S+ \S+ control-plane vrf mgmt"
     ),
     _rule(
         Impact.ON_CHANGE,

@@ -18,17 +18,17 @@ def status(text, line, platform="cisco-ios"):
 @pytest.mark.parametrize(
     "line",
     [
-        " switchport protected",
+        " switchport mode private-vlan host",
         " switchport port-security",
         " switchport block multicast",
         " ip igmp access-group CAMERAS",
         " ip igmp filter 5",
         " mac access-group NO-MCAST in",
-        " storm-control multicast level 0.00",
+        " storm-control multicast level 1.00",
         " service-policy input POLICE",
         " authentication port-control auto",
         " frobnicate all frames",
-        "monitor session 1 destination interface Gi1/0/1",
+        "monitor session 1 destination interface Gi1/0/1 ingress vlan 40",
         "ip arp inspection vlan 40",
         "vlan filter DROP vlan-list 40",
         "default interface GigabitEthernet1/0/1",
@@ -49,6 +49,7 @@ def test_lines_that_can_drop_traffic_are_not_understood(line):
         "logging host 192.0.2.2",
         "aaa authentication login default local",
         "ip name-server 192.0.2.53",
+        "apply access-list ip ADMINS control-plane vrf mgmt",
         "line vty 0 4\n transport input ssh",
         "banner motd ^C\nswitchport protected\n^C",
     ],
@@ -58,7 +59,9 @@ def test_management_lines_are_irrelevant(line):
         assert status(PORT + line, part) == (LineStatus.WITHOUT_INFLUENCE, Impact.NONE)
 
 
-@pytest.mark.parametrize("line", [" speed 10", " spanning-tree bpduguard enable", "vtp mode client"])
+@pytest.mark.parametrize(
+    "line", [" speed 10", " spanning-tree bpduguard enable", "vtp mode client", "no route-only"]
+)
 def test_link_settings_matter_only_when_they_change(line):
     assert status(PORT + line, line) == (LineStatus.WITHOUT_INFLUENCE, Impact.ON_CHANGE)
 
@@ -79,7 +82,7 @@ def test_an_arista_banner_ends_at_eof():
     [
         ("", Impact.NONE),
         ("line vty 0 4\n access-class 40 in\n", Impact.NONE),
-        (" ip access-group 40 in\n", Impact.UNMODELLED),
+        (" ip igmp access-group 40\n", Impact.UNMODELLED),
         ("class-map C\n match access-group 40\n", Impact.NONE),
         (
             " service-policy input P\npolicy-map P\n class C\nclass-map C\n match access-group 40\n",
