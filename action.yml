@@ -1,19 +1,25 @@
 name: multicast-harness
-description: Run multicast scenarios in a lab of Linux network stacks; failures show where and why a datagram was lost
+description: Run multicast scenarios in a lab of Linux network stacks, or check a change of network configurations
 inputs:
   scenarios:
     description: >-
       Scenario files, folders or glob patterns, separated by line breaks or spaces. A path that contains spaces needs
       quotes or a separate line. Each entry must match at least one scenario file.
     default: scenarios/
+  old:
+    description: The file or folder with the current configurations. If it is set, the action runs mcast check-change.
+    default: ""
+  new:
+    description: The file or folder with the planned configurations
+    default: ""
   options:
-    description: Additional options for mcast run, such as --compare model or --strict, quoted as in a shell
+    description: Additional options for the command, such as --compare model or --strict, quoted as in a shell
     default: ""
   packages:
     description: Ubuntu packages that the scenarios use, such as openvswitch-switch, separated by line breaks or spaces
     default: ""
   artifact:
-    description: Name of the artifact that contains the run folders; each matrix job needs a different name
+    description: Name of the artifact that contains the run folders or reports; each matrix job needs a different name
     default: multicast-runs
 runs:
   using: composite
@@ -31,7 +37,57 @@ runs:
           sudo "$GITHUB_ACTION_PATH/.ci/install" "${packages[@]}"
         fi
 
+    - name: Check the change
+      if: inputs.old != '' || inputs.new != ''
+      shell: bash
+      env:
+        OLD: ${{ inputs.old }}
+        NEW: ${{ inputs.new }}
+        OPTIONS: ${{ inputs.options }}
+      run: |
+        reports=$RUNNER_TEMP/multicast-runs
+        arguments=$RUNNER_TEMP/multicast-arguments
+        err=$RUNNER_TEMP/multicast-errors.txt
+        mkdir -p "$reports"
+        rm -f "$reports"/change.{md,xml,html}
+
+        check_change() {
+          # Splits the options into arguments. No shell evaluates them.
+          python3 -I - <<'PYTHON' >"$arguments" || return
+        import os, shlex, sys
+
+        def fail(message):
+            print(f"Error: {message}", file=sys.stderr)
+            sys.exit(4)
+
+        paths = [os.environ[name].strip() for name in ("OLD", "NEW")]
+        if not all(paths):
+            fail("only one of the inputs 'old' and 'new' is set; set both")
+        lines = os.environ["OPTIONS"].replace("\\\n", " ").splitlines()
+        try:
+            options = shlex.split("\n".join(line for line in lines if not line.lstrip().startswith("#")))
+        except ValueError as error:
+            fail(f"the input 'options' cannot be split into words ({error}); check its quotes")
+        for argument in [("./" if path.startswith("-") else "") + path for path in paths] + options:
+            sys.stdout.buffer.write(os.fsencode(argument) + b"\0")
+        PYTHON
+          mapfile -d '' given <"$arguments"
+          mcast check-change --markdown "$reports/change.md" --junit "$reports/change.xml" \
+            --html "$reports/change.html" "${given[@]}"
+        }
+
+        status=0
+        { check_change 2>&1 >&3 | tee "$err" >&2; } 3>&1 || status=$?
+        if [ -f "$reports/change.md" ]; then
+          cat "$reports/change.md"
+        else
+          printf '### Network change check: exit code %s\n\n' "$status"
+          tail -c 100000 "$err" | tr '\r' '\n' | sed 's/^/    /'
+        fi >>"$GITHUB_STEP_SUMMARY"
+        exit "$status"
+
     - name: Check that labs can run here
+      if: inputs.old == '' && inputs.new == ''
       shell: bash
       run: |
         # Since Ubuntu 23.10, AppArmor restricts the unprivileged user namespaces that labs need.
@@ -42,6 +98,7 @@ runs:
         mcast doctor
 
     - name: Run the scenarios
+      if: inputs.old == '' && inputs.new == ''
       shell: bash
       env:
         SCENARIOS: ${{ inputs.scenarios }}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from difflib import SequenceMatcher
 from functools import cache
 from itertools import count, islice
 from pathlib import Path
@@ -14,13 +15,18 @@ from .sites import EDITS, PLATFORMS, Edit, Site
 
 @dataclass(frozen=True)
 class Case:
-    """A change. The first edit decides the label; any others are routine, harmless edits."""
+    """A change. The first edit decides the label; any others are routine, harmless edits.
+
+    ``first_only`` has the files with only the first edit, and ``routine_only`` those with only the others.
+    """
 
     platform: str
     number: int
     edits: tuple[Edit, ...]
     old: dict[str, str]
     new: dict[str, str]
+    first_only: dict[str, str]
+    routine_only: dict[str, str]
     in_subfolder: bool = False
 
     @property
@@ -35,6 +41,15 @@ class Case:
     def description(self) -> str:
         names = " + ".join(edit.name for edit in self.edits)
         return f"{names}{' (in a subfolder)' if self.in_subfolder else ''}: {self.edits[0].reason}"
+
+    def is_edited(self, side: str, name: str, line: int) -> bool:
+        """Whether the first edit changes a line of an ``old`` or ``new`` file. Line 0 is the whole file."""
+        if line == 0:
+            return not self.first_only.get(name)
+        files = (self.old, self.first_only) if side == "old" else (self.new, self.routine_only)
+        lines, others = (side.get(name, "").splitlines() for side in files)
+        blocks = SequenceMatcher(None, lines, others, autojunk=False).get_matching_blocks()
+        return line <= len(lines) and not any(start < line <= start + size for start, _, size in blocks)
 
     def write(self, folder: Path) -> tuple[Path, Path]:
         """Create the folders ``old`` and ``new`` in ``folder`` and return them."""
@@ -72,7 +87,8 @@ def make_case(seed: int, platform: str, number: int) -> Case:
     companions = rng.sample(routine, min(len(routine), rng.choice([0, 0, 0, 1, 4])))
     edits = (edit, *companions)
     in_subfolder = harmful and rng.random() < 0.05
-    return Case(platform, number, edits, site.files(), site.files(edits), in_subfolder)
+    old, new, first_only, routine_only = (site.files(part) for part in ((), edits, edits[:1], edits[1:]))
+    return Case(platform, number, edits, old, new, first_only, routine_only, in_subfolder)
 
 
 def every_edit(seed: int, platforms: Sequence[str]) -> Iterator[Case]:

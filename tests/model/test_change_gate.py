@@ -46,6 +46,18 @@ def test_a_written_case_is_the_generated_case(tmp_path: Path) -> None:
         assert {path.name: path.read_bytes().decode() for path in (tmp_path / side).iterdir()} == files
 
 
+def test_only_the_lines_of_the_harmful_edit_are_right() -> None:
+    cases = (make_case(1, "cisco-ios", number) for number in range(0, 1000, 2))
+    case = next(case for case in cases if case.edits[0].name == "node-shut" and len(case.edits) > 2)
+    right = [
+        line
+        for name, text in case.new.items()
+        for number, line in enumerate(text.splitlines(), 1)
+        if case.is_edited("new", name, number)
+    ]
+    assert right == [" shutdown"]
+
+
 def test_a_crash_is_counted_as_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("benchmarks.change_gate.execute", lambda arguments: 1 / 0)
     assert run_case(make_case(1, "cisco-ios", 0)).outcome == "error"
@@ -54,8 +66,9 @@ def test_a_crash_is_counted_as_an_error(monkeypatch: pytest.MonkeyPatch) -> None
 @pytest.mark.parametrize(
     ("harmful", "harmless", "met"),
     [
-        (["failed", "unverified", "rejected"], ["passed"] * 19 + ["unverified"], True),
-        (["failed"], ["passed"] * 18 + ["unverified"], False),
+        (["failed"] * 9 + ["unverified"], ["passed"] * 49 + ["unverified"], True),
+        (["failed"] * 8 + ["wrong line"], ["passed"], False),
+        (["failed"], ["passed"] * 48 + ["unverified"], False),
         (["failed", "passed"], ["passed"], False),
         (["error"], ["passed"], False),
     ],

@@ -14,7 +14,7 @@ from multicast_harness.engine.netns.linux import error_hints
 ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs/guides/ci.md").read_text(encoding="utf-8")
 BLOCKS = re.findall(r"^```yml\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
-GITHUB, GITLAB, SHARDED_GITHUB, SHARDED_GITLAB = (yaml.safe_load(block) for block in BLOCKS)
+GITHUB, GITHUB_CHANGE, GITLAB, SHARDED_GITHUB, SHARDED_GITLAB = (yaml.safe_load(block) for block in BLOCKS)
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text(encoding="utf-8"))
 SCENARIO = """\
 scenario: a switch without a querier
@@ -60,6 +60,10 @@ def test_the_workflows_use_only_existing_inputs(workflow):
     assert set(used_by(workflow["jobs"]["scenarios"])) <= set(ACTION["inputs"])
 
 
+def test_the_change_workflow_uses_only_existing_inputs():
+    assert set(used_by(GITHUB_CHANGE["jobs"]["check"])) <= set(ACTION["inputs"])
+
+
 def test_commands_of_the_page_are_accepted(run):
     commands = set(re.findall(r"pytest scenarios/[^\n'`]*", PAGE))
     assert len(commands) == 4
@@ -81,9 +85,9 @@ def test_container_options_match_the_doctor_hint():
     assert [option for option in options if option not in given] == []
 
 
-def run_action(run, folder, given):
-    """Run the action's scenario step with the given inputs and the variables that GitHub would set."""
-    (step,) = [step for step in ACTION["runs"]["steps"] if step["name"] == "Run the scenarios"]
+def run_action(run, folder, given, name="Run the scenarios"):
+    """Run a step of the action with the given inputs and the variables that GitHub would set."""
+    (step,) = [step for step in ACTION["runs"]["steps"] if step["name"] == name]
     values = {key: given[re.search(r"inputs\.(\w+)", text)[1]] for key, text in step["env"].items()}
     folder.mkdir()
     return run(step["run"], RUNNER_TEMP=str(folder), GITHUB_STEP_SUMMARY=str(folder / "summary.md"), **values)
@@ -98,6 +102,21 @@ def test_the_action_returns_the_exit_code_and_writes_a_summary(run, tmp_path, va
     assert ran.returncode == code, ran.stderr
     assert message in (tmp_path / "temp" / "summary.md").read_text(encoding="utf-8")
     assert list((tmp_path / "temp" / "multicast-runs").iterdir())
+
+
+@pytest.mark.parametrize(
+    ("new", "code", "message"),
+    [("-new $(x).cfg", 1, ":8: added: shutdown"), ("", 4, "set both")],
+)
+def test_the_action_checks_a_change(run, tmp_path, new, code, message):
+    ports = "".join(f"interface Gi0/{n}\n description n{n}\n switchport access vlan 4\n" for n in (1, 2))
+    (tmp_path / "old.cfg").write_text(f"hostname a\n{ports}", encoding="utf-8")
+    (tmp_path / "-new $(x).cfg").write_text(f"hostname a\n{ports} shutdown\n", encoding="utf-8")
+    given = {"old": "old.cfg", "new": new, "options": "# comment\n--jobs 1 \\\n --no-cache"}
+    ran = run_action(run, tmp_path / "temp", given, "Check the change")
+    assert ran.returncode == code, ran.stderr
+    assert message in (tmp_path / "temp" / "summary.md").read_text(encoding="utf-8")
+    assert (tmp_path / "temp" / "multicast-runs" / "change.xml").exists() == bool(new)
 
 
 def passed_files(output):

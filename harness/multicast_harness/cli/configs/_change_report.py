@@ -5,22 +5,35 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass
+from functools import cached_property
 
 from multicast_harness.assumptions import MAX_SHOWN, summarize
 from multicast_harness.errors import ExitCode
 from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges
 from multicast_harness.scenario.source.duration import text as seconds
+from multicast_harness.workflows.rollout._blame import Culprit
 from multicast_harness.workflows.rollout._comparison import Comparison, Difference
 from multicast_harness.workflows.rollout._gate import Result
 from multicast_harness.workflows.rollout._line_diff import Unverified
 from multicast_harness.workflows.rollout.delivery_check import Loss, Pair
 from multicast_harness.workflows.rollout.formatting import format_transition
 
+_MAX_RESPONSIBLE = 10
 _MAX_LISTED = 20
 """The number of unverified lines that are listed without ``--all``."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Section:
+    """The report on one network. ``title`` contains no text from the input."""
+
+    title: str
+    lines: tuple[str, ...]
+    is_failed: bool
+    responsible: tuple[Culprit, ...]
+
+
+@dataclass(frozen=True, kw_only=True)
 class Report:
     """A result after the user's acceptances have been applied."""
 
@@ -34,10 +47,52 @@ class Report:
         """The pairs of all VLANs that lose more traffic."""
         return [pair for comparison in self.result.comparisons for pair in comparison.worse]
 
+    @cached_property
+    def sections(self) -> tuple[Section, ...]:
+        """One section for each rejected cluster configuration and each simulated network."""
+        rejected = (
+            Section(
+                title="Cluster configuration",
+                lines=(f"invalid: {found.reason}", *_responsible_lines(found.responsible)),
+                is_failed=True,
+                responsible=found.responsible,
+            )
+            for found in self.result.rejections
+        )
+        simulated = (
+            Section(
+                title=f"{_vlans(found.network.vlans)}{' (cluster)' * found.network.is_cluster}",
+                lines=tuple(_comparison_lines(found)),
+                is_failed=bool(found.worse),
+                responsible=found.responsible,
+            )
+            for found in self.result.comparisons
+        )
+        return (*rejected, *simulated)
+
+    @property
+    def responsible(self) -> list[Culprit]:
+        """The changed lines that cause a failure."""
+        return list(dict.fromkeys(line for section in self.sections for line in section.responsible))
+
+    @property
+    def notes(self) -> list[str]:
+        """Sentences about the scope of the comparison."""
+        skipped = self.result.skipped_vlans
+        return [
+            *self.result.notes,
+            *([f"Changed, but excluded by --vlan: {_vlans(skipped)}."] if skipped else []),
+        ]
+
+    @property
+    def status(self) -> str:
+        """The result in one word: passed, failed or unverified."""
+        return self.exit_code.name.lower()
+
     @property
     def exit_code(self) -> ExitCode:
         """A regression takes precedence over unverified lines."""
-        if self.worse:
+        if self.worse or self.result.rejections:
             return ExitCode.FAILED
         rests_on_assumptions = self.is_strict and self.result.assumptions
         return ExitCode.UNVERIFIED if self.unverified or rests_on_assumptions else ExitCode.PASSED
@@ -45,7 +100,9 @@ class Report:
     def as_data(self) -> dict[str, object]:
         """Return the report as a JSON document."""
         return {
-            "status": self.exit_code.name.lower(),
+            "status": self.status,
+            "responsible": [asdict(line) for line in self.responsible],
+            "invalid": [rejection.reason for rejection in self.result.rejections],
             "networks": [_comparison_data(comparison) for comparison in self.result.comparisons],
             "unverified": [asdict(item) for item in self.unverified],
             "accepted": [asdict(item) for item in self.accepted],
@@ -56,12 +113,11 @@ class Report:
 
     def lines(self, *, show_all: bool) -> Iterator[str]:
         """Yield the text report. Its last line is the verdict."""
-        for comparison in self.result.comparisons:
-            yield from _comparison_lines(comparison)
+        for section in self.sections:
+            yield f"{section.title}:"
+            yield from (f"  {line}" for line in section.lines)
             yield ""
-        yield from self.result.notes
-        if self.result.skipped_vlans:
-            yield f"Changed, but excluded by --vlan: {_vlans(self.result.skipped_vlans)}."
+        yield from self.notes
         if self.result.assumptions:
             yield "Assumptions:"
             yield from (
@@ -70,9 +126,13 @@ class Report:
             )
         yield from _listing("Accepted without evaluation:", self.accepted, show_all=show_all)
         yield from _listing("Not evaluated:", self.unverified, show_all=show_all)
-        yield self._verdict()
+        yield self.verdict
 
-    def _verdict(self) -> str:
+    @property
+    def verdict(self) -> str:
+        """The conclusion in one line."""
+        if self.result.rejections:
+            return "FAILED: the cluster would not start with the new configuration"
         if self.worse:
             return f"FAILED: more traffic is lost after the change: {_pairs(self.worse)}"
         if self.unverified:
@@ -88,9 +148,20 @@ class Report:
         return f"PASSED: no {qualifier} affects traffic within a VLAN"
 
 
-def location(item: Unverified) -> str:
+def location(item: Unverified | Culprit) -> str:
     """Return ``file:line``, or the file name for a problem with a whole file."""
     return f"{item.file}:{item.line}" if item.line else item.file
+
+
+def describe_change(item: Unverified | Culprit) -> str:
+    """Return the location of a change, its kind and the changed line."""
+    return ": ".join(filter(None, (location(item), item.change, item.text)))
+
+
+def _responsible_lines(responsible: Sequence[Culprit]) -> Iterator[str]:
+    yield from (f"responsible: {describe_change(line)}" for line in responsible[:_MAX_RESPONSIBLE])
+    if len(responsible) > _MAX_RESPONSIBLE:
+        yield f"responsible: {len(responsible) - _MAX_RESPONSIBLE} more lines; use --json to list them"
 
 
 def _listing(title: str, items: Sequence[Unverified], *, show_all: bool) -> Iterator[str]:
@@ -99,7 +170,7 @@ def _listing(title: str, items: Sequence[Unverified], *, show_all: bool) -> Iter
     yield title
     shown = items if show_all else items[:_MAX_LISTED]
     for item, following in zip(shown, (*shown[1:], None), strict=True):
-        yield f"  {location(item)}" + (f": {item.change}: {item.text}" if item.text else "")
+        yield f"  {describe_change(item)}"
         if following is None or following.reason != item.reason:
             yield f"      {item.reason}"
     if len(shown) < len(items):
@@ -112,24 +183,34 @@ def _vlans(numbers: Sequence[int]) -> str:
 
 def _comparison_lines(comparison: Comparison) -> Iterator[str]:
     network = comparison.network
-    yield f"{_vlans(network.vlans)}{' (cluster)' * network.is_cluster}:"
+    if network.planned.workload.transport:
+        yield f"traffic: {network.planned.workload}"
+    sampled = len(network.today.draft.nodes)
+    if len(network.vlans) > 1:
+        yield f"these VLANs are equivalent, so only VLAN {network.vlans[0]} was simulated"
+    if sampled < network.sample.host_count:
+        yield f"{sampled} hosts represent all {network.sample.host_count}"
     same = []
     for difference in comparison.differences:
         if difference.planned.restarted and not (difference.worse or difference.better):
             same.append(difference.planned.restarted)
         else:
-            yield from (f"  {line}" for line in _difference_lines(difference))
+            yield from _difference_lines(difference)
     if same:
         switches = same[0] if len(same) == 1 else f"any of {len(same)} switches"
-        yield f"  after a restart of {switches}: no difference"
+        yield f"after a restart of {switches}: no difference"
     if not comparison.worse or any(way.gaps for way in comparison.transition):
-        yield from (f"  {line}" for line in format_transition(comparison.transition))
+        yield from format_transition(comparison.transition)
+    yield from _responsible_lines(comparison.responsible)
 
 
 def _difference_lines(difference: Difference) -> Iterator[str]:
     today, planned = difference.today, difference.planned
     when = f"after a restart of {planned.restarted}" if planned.restarted else "over one hour"
-    before, after = (f"{len(s.pairs) - len(s.losses)} of {len(s.pairs)}" for s in (today, planned))
+    before, after = (
+        f"{len({*side.pairs} - {*side.losses, *side.unicast_losses})} of {len(today.pairs)}"
+        for side in (today, planned)
+    )
     yield f"{when}: {after} host pairs have no loss (today: {before})"
     for label, losses in (("worse", difference.worse), ("better", difference.better)):
         causes: dict[str, list[Pair]] = {}
@@ -159,6 +240,8 @@ def _comparison_data(comparison: Comparison) -> dict[str, object]:
     return {
         "vlans": list(comparison.network.vlans),
         "cluster": comparison.network.is_cluster,
+        "traffic": str(comparison.network.planned.workload),
+        "responsible": [asdict(line) for line in comparison.responsible],
         "worse": [loss for difference in differences for loss in losses(difference, difference.worse)],
         "better": [loss for difference in differences for loss in losses(difference, difference.better)],
     }

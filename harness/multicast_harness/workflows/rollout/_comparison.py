@@ -2,24 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections import Counter
+from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
 
 from multicast_harness.engine.batch.coordinator import Batch
+from multicast_harness.errors import HarnessError
 from multicast_harness.plan.build import build
+from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.workflows.emit.network import commands_for_changes
 from multicast_harness.workflows.emit.rollout import igmpv3_commands, short_response_commands
-from multicast_harness.workflows.rollout._networks import Network
+from multicast_harness.workflows.rollout._blame import Culprit
+from multicast_harness.workflows.rollout._networks import Model, Network, freeze
 from multicast_harness.workflows.rollout.delivery_check import (
     HOUR_S,
     DeliveryResult,
     Loss,
     Pair,
     explain_losses,
+    measure_delivery,
     one_hour_scenario,
-    predict_delivery,
 )
 from multicast_harness.workflows.rollout.transition import Precaution, TransitionResult, predict_transitions
 
@@ -44,6 +48,7 @@ class Comparison:
     network: Network
     differences: tuple[Difference, ...]
     transition: tuple[TransitionResult, ...]
+    responsible: tuple[Culprit, ...] = ()
 
     @property
     def worse(self) -> list[Pair]:
@@ -60,66 +65,136 @@ class Comparison:
             if pair in planned
         )
 
+    @property
+    def is_connected(self) -> bool:
+        """Whether all hosts exchange unicast before or after the change, so that no loss is masked."""
+        first = self.differences[0]
+        return first.today.unicast_losses.keys().isdisjoint(first.planned.unicast_losses)
+
+    def is_repaired_by(self, model: Model, campaign: Batch) -> bool:
+        """Whether another version of the planned network is no worse than today in the run that failed."""
+        failed = next(difference for difference in self.differences if difference.worse)
+        if model.settings == self.network.today.settings:
+            return True
+        if model.settings == self.network.planned.settings:
+            return False
+        (result,) = _simulate([(model, failed.planned.restarted)], campaign)
+        return not _regressions(failed.today, result, model)
+
 
 def compare(network: Network, campaign: Batch, on_progress: Callable[[str], None]) -> Comparison:
-    """Simulate an hour of both networks, and the same hour with a restart of each switch."""
-    simulated: list[DeliveryResult] = []
-    with closing(predict_delivery((network.today, network.planned), campaign)) as predicted:
-        for situation in predicted:
-            simulated.append(situation)
-            on_progress(
-                f"restart of {situation.restarted}" if situation.restarted else "one hour without a restart"
-            )
-    half = len(network.today.switches) + 1
-    today = {situation.restarted: situation for situation in simulated[:half]}
-    differences: list[Difference] = []
-    seen_worse: set[Pair] = set()
-    seen_better: set[Pair] = set()
-    for planned in simulated[half:]:
-        before = today.get(planned.restarted, today[""])
-        losses = planned.losses | {
-            pair: _removed(pair, planned) for pair in set(before.pairs) - set(planned.pairs)
-        }
-        worse = {p: losses[p] for p in before.pairs if p not in seen_worse and _is_worse(before, losses, p)}
-        better = {p: loss for p, loss in before.losses.items() if p not in losses and p not in seen_better}
-        if any(not loss.why for loss in worse.values()):
-            why = campaign.answer(
-                explain_losses, build(one_hour_scenario(network.planned, planned.restarted))
-            )
-            worse = {pair: replace(loss, why=loss.why or why[pair]) for pair, loss in worse.items()}
-        seen_worse |= worse.keys()
-        seen_better |= better.keys()
-        differences.append(Difference(today=before, planned=planned, worse=worse, better=better))
-    transition = _transition(network, campaign)
-    return Comparison(network=network, differences=tuple(differences), transition=transition)
+    """Simulate an hour of both networks. If it passes, repeat it with a restart of each kind of switch."""
+    on_progress("one hour")
+    today, planned = _simulate([(network.today, ""), (network.planned, "")], campaign)
+    differences = [_difference(network, today, planned, (), campaign)]
+    if differences[0].worse:
+        return Comparison(network=network, differences=tuple(differences), transition=())
+    known = {switch.name for switch in network.today.draft.switches}
+    for restart in list(
+        _simulate([(network.planned, name) for name in _restarts(network)], campaign, on_progress)
+    ):
+        before = today
+        if restart.restarted in known and (restart.losses or restart.unicast_losses):
+            (before,) = _simulate([(network.today, restart.restarted)], campaign)
+        differences.append(_difference(network, before, restart, differences, campaign))
+    on_progress("transition")
+    return Comparison(
+        network=network, differences=tuple(differences), transition=_transition(network, campaign)
+    )
+
+
+def _plan(model: Model, restarted: str) -> Plan:
+    traffic = model.workload.traffic(tuple(node.name for node in model.draft.nodes))
+    return model.workload.apply(build(one_hour_scenario(model.draft, restarted, traffic)), model.unicast_only)
+
+
+def _simulate(
+    runs: Sequence[tuple[Model, str]], campaign: Batch, on_progress: Callable[[str], None] | None = None
+) -> Iterator[DeliveryResult]:
+    """Yield the result of each model with the restart of a switch. Raises HarnessError."""
+    possible = [run for run in runs if len(run[0].draft.nodes) > 1]
+    with closing(campaign.answers(measure_delivery, lambda n: _plan(*possible[n]), len(possible))) as results:
+        for model, restarted in runs:
+            if on_progress is not None:
+                on_progress(f"restart of {restarted}")
+            nodes = tuple(node.name for node in model.draft.nodes)
+            result = next(results) if len(nodes) > 1 else DeliveryResult(nodes=nodes, losses={})
+            if isinstance(result, HarnessError):
+                raise result
+            yield replace(result, restarted=restarted)
+
+
+def _restarts(network: Network) -> list[str]:
+    """Return one switch of each kind, by its settings on both sides of the change and by its position."""
+    draft = network.planned.draft
+    before = {switch.name: switch.settings for switch in network.today.draft.switches}
+    links = Counter(name for link in draft.links for name in link.between)
+    kinds: dict[Hashable, str] = {}
+    for switch in draft.switches:
+        settings = (
+            freeze({key: value for key, value in side.items() if key != "ports"})
+            for side in (before.get(switch.name, {}), switch.settings)
+        )
+        kinds.setdefault((*settings, links[switch.name] > 1), switch.name)
+    return list(kinds.values())
+
+
+def _difference(
+    network: Network,
+    today: DeliveryResult,
+    planned: DeliveryResult,
+    earlier: Sequence[Difference],
+    campaign: Batch,
+) -> Difference:
+    model = network.planned
+    worse = {
+        pair: replace(loss, why=loss.why or model.outage)
+        for pair, loss in _regressions(today, planned, model).items()
+        if not any(pair in difference.worse for difference in earlier)
+    }
+    if any(not loss.why for loss in worse.values()):
+        why = campaign.answer(explain_losses, _plan(model, planned.restarted))
+        worse = {pair: replace(loss, why=loss.why or why.get(pair, "")) for pair, loss in worse.items()}
+    remaining = set(planned.pairs) - planned.losses.keys()
+    better = {
+        pair: loss
+        for pair, loss in today.losses.items()
+        if pair in remaining and not any(pair in difference.better for difference in earlier)
+    }
+    return Difference(today=today, planned=planned, worse=worse, better=better)
+
+
+def _regressions(today: DeliveryResult, planned: DeliveryResult, model: Model) -> dict[Pair, Loss]:
+    """Return the pairs that lose traffic for the first time, or for longer than today."""
+    worse = {}
+    for pair in today.pairs:
+        if missing := [name for name in pair if name not in planned.nodes]:
+            why = model.departed.get(missing[0], f"{missing[0]} is no longer in this VLAN")
+            worse[pair] = Loss(at_s=0, lasts_s=HOUR_S, why=why)
+            continue
+        for old, new in ((today.unicast_losses, planned.unicast_losses), (today.losses, planned.losses)):
+            if pair in new and (pair not in old or new[pair].lasts_s > old[pair].lasts_s + _TOLERANCE_S):
+                worse[pair] = new[pair]
+    return worse
 
 
 def _transition(network: Network, campaign: Batch) -> tuple[TransitionResult, ...]:
     """Simulate applying the change. This is possible only if all hosts and links stay in place."""
     today, planned = (
         (
-            [(node.name, node.on, node.vlan) for node in side.nodes],
-            [(link.between, link.vlans) for link in side.links],
+            [(node.name, node.ends, node.vlan) for node in side.nodes],
+            [(link.ends, link.vlans) for link in side.links],
         )
-        for side in (network.today, network.planned)
+        for side in (network.today.draft, network.planned.draft)
     )
-    if today != planned:
+    if (
+        today != planned
+        or network.today.unicast_only
+        or not (network.today.workload.is_multicast and network.planned.workload.is_multicast)
+    ):
         return ()
-    before, after = one_hour_scenario(network.today), one_hour_scenario(network.planned)
+    before, after = one_hour_scenario(network.today.draft), one_hour_scenario(network.planned.draft)
     return tuple(predict_transitions(before, build(after), _available_precautions(before, after), campaign))
-
-
-def _is_worse(today: DeliveryResult, planned: dict[Pair, Loss], pair: Pair) -> bool:
-    if pair not in planned:
-        return False
-    return pair not in today.losses or planned[pair].lasts_s > today.losses[pair].lasts_s + _TOLERANCE_S
-
-
-def _removed(pair: Pair, planned: DeliveryResult) -> Loss:
-    """Return the loss for a pair in which at least one host has left the VLAN."""
-    hosts = [name for name in pair if name not in planned.nodes]
-    verb = "is" if len(hosts) == 1 else "are"
-    return Loss(at_s=0, lasts_s=HOUR_S, why=f"{' and '.join(hosts)} {verb} no longer in this VLAN")
 
 
 def _available_precautions(before: LoadedVariant, after: LoadedVariant) -> tuple[Precaution, ...]:

@@ -10,29 +10,35 @@ from dataclasses import replace
 from multicast_harness.assumptions import Assumption
 from multicast_harness.ingest.draft._site import quote
 from multicast_harness.ingest.draft.evidence import HostRules
-from multicast_harness.workflows.rollout._line_diff import Unverified
+from multicast_harness.ingest.draft.uplinks import is_in_subnet
+from multicast_harness.workflows.rollout._access_lists import CLUSTER_TCP_PORTS
+from multicast_harness.workflows.rollout._line_diff import CLUSTER_ONLY, Unverified
 
 _ACCEPTS = re.compile(r"(?: -j ACCEPT|\baccept)(?: comment .*)?$")
 _DROPS = re.compile(r"(?: -j (?:DROP|REJECT.*)|\b(?:drop|reject.*))$")
 _TCP_PORTS = re.compile(
     r"(?:^-A .*(?<!!) -p tcp .*(?<!!) --dports? |\btcp dport )(?P<ports>[\d,]+|\{[\d, ]+\}) "
 )
-_CLUSTER_TCP_PORTS = frozenset(
-    (
-        *("5403", "21064", "2224", "3121"),  # corosync-qnetd, DLM, pcsd, Pacemaker Remote
-        *("22", "8006"),  # Proxmox VE nodes use SSH and the API between each other
-        *("111", "2049", "3260", "3300", "6789"),  # NFS, iSCSI and the Ceph monitors
-    )
+_DATAGRAMS = re.compile(
+    r"(?<!!) -p (?:udp|igmp) |(?<!!= )\b(?:udp [sd]port|(?:protocol|l4proto) (?:udp|igmp)) "
 )
+_SOURCE = re.compile(r"(?:(?<!!) -s|\bip saddr) (?P<network>\d+(?:\.\d+){3}(?:/\d+)?) ")
+_LOGIN_PORTS = frozenset({22, 8006})
+_FORWARDS = re.compile(r"^-A FORWARD |\bhook forward\b")
 
 
-def unverified_rules(old: Sequence[HostRules], new: Sequence[HostRules]) -> Iterator[Unverified | Assumption]:
+def unverified_rules(
+    old: Sequence[HostRules], new: Sequence[HostRules], nodes: Sequence[str], *, is_simulated: bool
+) -> Iterator[Unverified | Assumption]:
     """Yield the changed firewall rules that may drop more cluster traffic than before.
 
-    The simulated traffic does not use the cluster's own group and ports, so passing it proves nothing. Adding
-    an accepting rule and removing a dropping rule are harmless. Rules for other TCP ports are assumptions.
+    Adding an accepting rule and removing a dropping rule are harmless. Rules for other TCP ports are
+    assumptions. If the firewall ``is_simulated`` with the cluster's traffic, so are rules for UDP and IGMP.
+    ``nodes`` are the addresses of the cluster's nodes, if all of them are known.
     """
     before, after = list(_rules(old)), list(_rules(new))
+    forwards = any(_FORWARDS.search(text) for text, _ in (*before, *after))
+    is_simulated &= not forwards and all(table.tool != "ip6tables" for table in (*old, *new))
     common = Counter(text for text, _ in before) & Counter(text for text, _ in after)
     sequences = []
     for kind, rules, harmless in (("removed", before, _DROPS), ("added", after, _ACCEPTS)):
@@ -44,8 +50,10 @@ def unverified_rules(old: Sequence[HostRules], new: Sequence[HostRules]) -> Iter
                 kept.append((text, place))
             elif harmless.search(text) and "policy" not in text:
                 continue
-            elif _is_unrelated_tcp(text):
+            elif _is_unrelated_tcp(text, nodes):
                 yield replace(place, reason="TCP services are not checked").out_of_scope()
+            elif is_simulated and _DATAGRAMS.search(text):
+                yield replace(place, reason=CLUSTER_ONLY).out_of_scope()
             else:
                 yield replace(place, change=kind)
         sequences.append(kept)
@@ -55,12 +63,17 @@ def unverified_rules(old: Sequence[HostRules], new: Sequence[HostRules]) -> Iter
 
 
 def _rules(tables: Sequence[HostRules]) -> Iterator[tuple[str, Unverified]]:
-    reason = "firewall rules are not evaluated against the cluster's actual addresses and ports"
+    reason = "the rule may affect traffic that is not simulated"
     for table in tables:
         for text, number in zip(table.lines, table.numbers or (0,) * len(table.lines), strict=True):
             yield text.strip(), Unverified(file=table.source, line=number, text=quote(text), reason=reason)
 
 
-def _is_unrelated_tcp(rule: str) -> bool:
-    match = _TCP_PORTS.search(rule)
-    return match is not None and _CLUSTER_TCP_PORTS.isdisjoint(re.findall(r"\d+", match["ports"]))
+def _is_unrelated_tcp(rule: str, nodes: Sequence[str]) -> bool:
+    """Whether a rule concerns TCP ports that clusters do not use, or logins from outside the cluster."""
+    match, source = _TCP_PORTS.search(rule), _SOURCE.search(rule)
+    if match is None:
+        return False
+    ports = CLUSTER_TCP_PORTS.intersection(map(int, re.findall(r"\d+", match["ports"])))
+    is_outside = source is not None and not any(is_in_subnet(node, source["network"]) for node in nodes)
+    return not ports or (bool(nodes) and is_outside and ports <= _LOGIN_PORTS)

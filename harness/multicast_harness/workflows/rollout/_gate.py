@@ -3,31 +3,39 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
-from functools import cached_property
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
 
 from multicast_harness.assumptions import Assumption, AssumptionKind, AssumptionTopic
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import ScenarioError
 from multicast_harness.ingest.configs.base.line_coverage import MULTICAST_CONTROL_SYNTAX
-from multicast_harness.ingest.configs.read import Configuration
-from multicast_harness.ingest.draft._redaction import redact_draft
-from multicast_harness.ingest.draft._repair import fit_to_scenario
-from multicast_harness.ingest.draft._site import named_switches
 from multicast_harness.ingest.draft.cabling import discover_links
-from multicast_harness.ingest.draft.evidence import Evidence
-from multicast_harness.ingest.draft.model import Draft
-from multicast_harness.ingest.draft.network import draft
+from multicast_harness.ingest.draft.evidence import HostRules
 from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
 from multicast_harness.ingest.draft.uplinks import is_host
 from multicast_harness.workflows.rollout import _host_lines, _switch_lines
+from multicast_harness.workflows.rollout._blame import Blame, Culprit
 from multicast_harness.workflows.rollout._comparison import Comparison, compare
-from multicast_harness.workflows.rollout._inventory import Inventory, with_old_cabling
-from multicast_harness.workflows.rollout._line_diff import Change, Unverified
-from multicast_harness.workflows.rollout._networks import Network, OtherVlans, flooded
+from multicast_harness.workflows.rollout._firewall_lines import unverified_rules
+from multicast_harness.workflows.rollout._inventory import Inventory
+from multicast_harness.workflows.rollout._line_diff import CLUSTER_ONLY, Change, Unverified
+from multicast_harness.workflows.rollout._networks import Network, Networks
 from multicast_harness.workflows.rollout._pairing import pair_devices
+from multicast_harness.workflows.rollout._site import Site, current_site, planned_site, switch_pairs
 from multicast_harness.workflows.rollout._snapshot import InputFile
-from multicast_harness.workflows.rollout._switch_differences import Topic, concerns
+from multicast_harness.workflows.rollout._switch_differences import Concern, Coverage, Topic, concerns
+
+_MAX_SIMULATIONS, _MAX_PARSES = 20, 200
+"""The number of partly reverted configurations that are tried to find the lines behind one failure."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Rejection:
+    """A new cluster configuration with which the cluster would not start."""
+
+    reason: str
+    responsible: tuple[Culprit, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,6 +43,7 @@ class Result:
     """The outcome of a check. ``skipped_vlans`` change too, but the caller asked for another VLAN."""
 
     comparisons: tuple[Comparison, ...]
+    rejections: tuple[Rejection, ...]
     unverified: tuple[Unverified, ...]
     assumptions: tuple[Assumption, ...]
     skipped_vlans: tuple[int, ...]
@@ -47,10 +56,10 @@ class ChangeCheck:
     def __init__(self, old: Sequence[InputFile], new: Sequence[InputFile], vlan: int | None = None) -> None:
         self._old, self._new, self._vlan = old, new, vlan
         self._pairing = pair_devices(old, new)
-        self._neighbours = [seen for file in (*old, *new) for seen in file.evidence.neighbours]
-        switches = [pair for pair in self._pairing.devices if pair.old.platform.profile]
-        self._switches = dict(zip(named_switches(pair.old for pair in switches), switches, strict=True))
+        self._switches = switch_pairs(self._pairing.devices)
         self._hosts = [pair for pair in self._pairing.devices if not pair.old.platform.profile]
+        self._today = current_site(self._pairing.devices, old, new)
+        self._blame = Blame(old, new)
         transports = [file.cluster.transport for file in (*old, *new) if file.cluster is not None]
         is_unicast = transports and not any(transport.needs_multicast for transport in transports)
         self._unicast_transport = transports[-1].value if is_unicast else ""
@@ -63,124 +72,181 @@ class ChangeCheck:
     @cached_property
     def networks(self) -> tuple[Network, ...]:
         """The networks that the change alters, and that must therefore be simulated."""
-        networks = []
-        if self._vlan in {None, self._inventory.cluster_vlan}:
-            networks.append(flooded(self._cluster) if self._unicast_transport else self._cluster)
-        for vlans, sample in self._other_vlans.changed:
-            if self._vlan is None or self._vlan in vlans:
-                networks.append(
-                    self._other_vlans.network(vlans if self._vlan is None else (self._vlan,), sample)
-                )
-        return tuple(network for network in networks if network.is_changed)
+        found = self._networks
+        cluster = found.cluster if self._vlan in {None, self._inventory.cluster_vlan} else None
+        groups = [group for group in found.changed_vlans if self._vlan in {None, *group[0]}]
+        return (*filter(None, [cluster]), *found.others(groups))
 
-    def run(self, campaign: Batch, on_progress: Callable[[str], None]) -> Result:
-        """Account for the changed lines, and simulate the changed networks."""
-        findings = [*self._pairing.findings, *self._unverified_lines(), *self._obstructed_changes()]
-        unverified = [finding for finding in findings if isinstance(finding, Unverified)]
-        assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
-        comparisons = []
-        for network in self.networks:
+    def run(self, campaign: Batch, on_progress: Callable[[int, str], None]) -> Result:
+        """Simulate the changed networks, and account for the changed lines.
+
+        ``on_progress`` receives the number of finished networks and the current step.
+        """
+        comparisons, unverified = [], []
+        for done, network in enumerate(self.networks):
             where = f"VLAN {network.vlans[0]}"
             try:
-                comparison = compare(network, campaign, on_progress)
+                comparison = self._compare(network, campaign, partial(_announce, on_progress, done, where))
             except ScenarioError as error:
-                unverified += self._report_unverified(
-                    f"{where} cannot be simulated: {error.problems[0].message}"
-                )
+                reason = f"{where} cannot be simulated: {error.problems[0].message}"
+                unverified += self._report_unverified(reason)
                 continue
             comparisons.append(comparison)
-            if (
-                self._simulated_lines
-                and not comparison.worse
-                and (limit := self._inconclusive_reason(comparison))
-            ):
+            if self._simulated_lines and not comparison.worse and (limit := self._inconclusive(comparison)):
                 unverified += self._report_unverified(f"{where} {limit}")
+        findings = [
+            *self._pairing.findings,
+            *self._unverified_lines(comparisons),
+            *self._obstructed_changes(),
+        ]
+        unverified = [*(finding for finding in findings if isinstance(finding, Unverified)), *unverified]
+        assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
+        if any(found.worse for found in comparisons):
+            assumptions = [assumption for assumption in assumptions if assumption.reason != CLUSTER_ONLY]
+        rejections = tuple(self._rejections())
+        blamed = {
+            (line.file, line.line) for found in (*comparisons, *rejections) for line in found.responsible
+        }
+        blamed.update((str(file.path), 0) for file in self._new if file.is_rejected and rejections)
         by_place: dict[tuple[str, int, str], Unverified] = {}
-        for item in unverified:
+        for item in (item for item in unverified if (item.file, item.line) not in blamed):
             by_place.setdefault((item.file, item.line, "" if item.line else item.text or item.reason), item)
         notes = []
-        if self._unicast_transport and self._cluster.is_changed:
+        if self._unicast_transport and self._networks.cluster:
             notes.append(f"The cluster uses {self._unicast_transport}, so its nodes do not need multicast.")
         return Result(
             comparisons=tuple(comparisons),
+            rejections=rejections,
             unverified=tuple(by_place.values()),
             assumptions=tuple(dict.fromkeys((*assumptions, *self._assumptions()))),
             skipped_vlans=self._skipped_vlans(),
             notes=tuple(notes),
         )
 
+    def _compare(self, network: Network, campaign: Batch, on_progress: Callable[[str], None]) -> Comparison:
+        """Simulate a network, and find the responsible lines if it gets worse."""
+        comparison = compare(network, campaign, on_progress)
+        if not comparison.worse:
+            return comparison
+        names = {switch.name for switch in network.today.draft.switches}
+        sources = {
+            side.ledger.source
+            for name, pair in self._switches.items()
+            for side in (pair.old, pair.new)
+            if name in names
+        }
+
+        def is_repaired(files: Sequence[InputFile]) -> bool:
+            on_progress("search for the responsible lines")
+            return comparison.is_repaired_by(self._networks.remodel(network, self._planned(files)), campaign)
+
+        found = self._blame.find(
+            is_repaired, lambda file: not file.is_switch or str(file.path) in sources, _MAX_SIMULATIONS
+        )
+        return replace(comparison, responsible=found)
+
+    def _rejections(self) -> Iterator[Rejection]:
+        for rejected in (file for file in self._new if file.is_rejected and self._today.cluster):
+            yield Rejection(reason=rejected.problem, responsible=self._blame_rejection(rejected.name))
+
+    def _blame_rejection(self, name: str) -> tuple[Culprit, ...]:
+        return self._blame.find(
+            lambda files: not any(file.is_rejected for file in files if file.name == name),
+            lambda file: file.name == name,
+            _MAX_PARSES,
+        )
+
     # --- the networks ---------------------------------------------------------------------------------------
 
     @cached_property
     def _inventory(self) -> Inventory:
-        devices = [pair.old for pair in self._pairing.devices]
-        today = self._draft(devices, self._old, None)
+        site = self._today
+        today = site.draft(None)
         if self._vlan is not None and (not today.cluster or today.is_vlan_guessed):
-            today = self._draft(devices, self._old, self._vlan)
-        switches = {name: pair.old for name, pair in self._switches.items()}
+            today = site.draft(self._vlan)
         addresses = {node.name: node.address for node in today.nodes}
-        cables = discover_links(
-            {name: found.device for name, found in switches.items()}, self._neighbours, addresses
-        )
         return Inventory(
-            switches=switches,
-            hosts=[pair.old for pair in self._hosts],
-            cables=cables,
+            switches=site.switches,
+            hosts=site.hosts,
+            cables=discover_links(site.devices, site.evidence.neighbours, addresses),
             cluster=today,
             cluster_uses_multicast=not self._unicast_transport,
             only_vlan=self._vlan,
         )
 
-    @cached_property
-    def _planned_switches(self) -> dict[str, Configuration]:
-        return {
-            name: with_old_cabling(name, pair.old.device, pair.new, self._inventory.in_use[name])
-            for name, pair in self._switches.items()
-        }
+    def _planned(self, files: Sequence[InputFile]) -> Site:
+        pairing = self._pairing if files is self._new else pair_devices(self._old, files)
+        links = (link.ends for link in self._inventory.cluster.links)
+        return planned_site(pairing.devices, self._old, files, links)
 
     @cached_property
-    def _cluster(self) -> Network:
-        today = self._inventory.cluster
-        devices = [*self._planned_switches.values(), *(pair.new for pair in self._hosts)]
-        planned = self._draft(devices, self._new, today.vlan)
-        return Network(vlans=(self._inventory.cluster_vlan,), today=today, planned=planned, is_cluster=True)
-
-    @cached_property
-    def _other_vlans(self) -> OtherVlans:
-        return OtherVlans(self._inventory, self._planned_switches, self._neighbours)
-
-    def _draft(self, devices: Sequence[Configuration], files: Sequence[InputFile], vlan: int | None) -> Draft:
-        """Draft the cluster's network. If the new cluster configuration is missing, the old one applies."""
-        rules = [table for file in files for table in file.evidence.rules]
-        evidence = Evidence(neighbours=list(self._neighbours), rules=rules)
-        clusters = [(file.cluster, file.cluster_text) for file in (*self._old, *files) if file.cluster]
-        cluster, text = clusters[-1] if any(file.cluster for file in self._old) else (None, "")
-        return fit_to_scenario(redact_draft(draft(devices, cluster, text, vlan, evidence), devices), devices)
+    def _networks(self) -> Networks:
+        changes_links = any(c.coverage is Coverage.LINK for found in self._concerns.values() for c in found)
+        return Networks(self._inventory, self._today, self._planned(self._new), with_gateways=changes_links)
 
     def _skipped_vlans(self) -> tuple[int, ...]:
         if self._vlan is None:
             return ()
-        changed = {vlan for vlans, _ in self._other_vlans.changed for vlan in vlans}
-        changed.update(self._cluster.vlans if self._cluster.is_changed else ())
+        changed = {vlan for vlans, _ in self._networks.changed_vlans for vlan in vlans}
+        changed.update(self._networks.cluster.vlans if self._networks.cluster else ())
         return tuple(sorted(changed - {self._vlan}))
 
     def _assumptions(self) -> Iterator[Assumption]:
         """Yield the simulations' assumptions. Outside the cluster, the hosts are stand-ins by design."""
         for network in self.networks:
-            for assumption in network.planned.assumptions:
+            for assumption in network.planned.draft.assumptions:
                 if network.is_cluster or assumption.kind is not AssumptionKind.STAND_IN:
                     yield assumption
 
     # --- the lines ------------------------------------------------------------------------------------------
 
-    def _unverified_lines(self) -> Iterator[Unverified | Assumption]:
+    @cached_property
+    def _concerns(self) -> dict[str, list[Concern]]:
+        """The potentially harmful differences of each changed switch."""
+        return {
+            name: list(concerns(name, pair.old.device, pair.new.device, self._inventory))
+            if pair.old.device != pair.new.device
+            else []
+            for name, pair in self._switches.items()
+            if pair.old is not pair.new
+        }
+
+    def _unverified_lines(self, comparisons: Sequence[Comparison]) -> Iterator[Unverified | Assumption]:
         inventory = self._inventory
-        for name, pair in self._switches.items():
-            differs = pair.old.device != pair.new.device
-            found = concerns(name, pair.old.device, pair.new.device, inventory) if differs else ()
-            yield from _switch_lines.unverified_lines(name, pair.new, pair.changes, found, inventory)
-        for pair in self._hosts:
-            yield from _host_lines.unverified_lines(pair.old, pair.new, pair.changes, inventory)
+        has_workload = self._has_workload(comparisons)
+        simulated = {Coverage.CLUSTER} if has_workload else set()
+        if len(comparisons) == len(self.networks) and all(found.is_connected for found in comparisons):
+            simulated.add(Coverage.LINK)
+        for name, found in self._concerns.items():
+            pair = self._switches[name]
+            yield from _switch_lines.unverified_lines(
+                name, pair.new, pair.changes, found, inventory, simulated=simulated
+            )
+        for pair in (pair for pair in self._hosts if pair.old is not pair.new):
+            yield from _host_lines.unverified_lines(
+                pair.old, pair.new, pair.changes, inventory, has_workload=has_workload
+            )
+        for old, new in self._pairing.firewalls:
+            yield from unverified_rules(
+                old, new, inventory.node_addresses, is_simulated=has_workload and self._is_modelled(new)
+            )
+
+    def _has_workload(self, comparisons: Sequence[Comparison]) -> bool:
+        """Whether all of the cluster's datagrams were simulated on both sides, with a meaningful result."""
+        cluster = next((found for found in comparisons if found.network.is_cluster), None)
+        if cluster is None or cluster.is_blind or self._inventory.is_routed:
+            return False
+        sides = (cluster.network.today, cluster.network.planned)
+        return all(side.workload.transport for side in sides) and not any(
+            map(_interferes, cluster.network.planned.draft.assumptions)
+        )
+
+    def _is_modelled(self, tables: Sequence[HostRules]) -> bool:
+        """Whether a firewall is part of the cluster's network without any assumption."""
+        sources = {table.source for table in tables}
+        return not any(
+            assumption.file in sources for assumption in self._networks.planned_cluster.assumptions
+        )
 
     @cached_property
     def _simulated_lines(self) -> tuple[Change, ...]:
@@ -192,7 +258,7 @@ class ChangeCheck:
             *filter(_host_lines.is_snooping_change, of_hosts),
         )
 
-    def _inconclusive_reason(self, comparison: Comparison) -> str:
+    def _inconclusive(self, comparison: Comparison) -> str:
         """Return why a simulation without regressions is inconclusive, or "" if it is conclusive."""
         network = comparison.network
         if comparison.is_blind:
@@ -215,7 +281,7 @@ class ChangeCheck:
         hosts = {pair.new.ledger.source for pair in self._hosts if is_host(pair.new)}
         obstacles = [
             assumption
-            for assumption in self._cluster.planned.assumptions
+            for assumption in self._networks.planned_cluster.assumptions
             if assumption.kind is AssumptionKind.STAND_IN and assumption.file in hosts
             if not self._unicast_transport or any(not network.is_cluster for network in self.networks)
         ]
@@ -223,7 +289,7 @@ class ChangeCheck:
             assumption
             for network in self.networks
             if not (network.is_cluster and self._unicast_transport)
-            for assumption in network.planned.assumptions
+            for assumption in network.planned.draft.assumptions
             if _interferes(assumption)
         )
         if not obstacles or not self._simulated_lines:
@@ -231,6 +297,10 @@ class ChangeCheck:
         return self._report_unverified(
             f"the effect of this change depends on {obstacles[0].location}: {obstacles[0].reason}"
         )
+
+
+def _announce(on_progress: Callable[[int, str], None], done: int, where: str, step: str) -> None:
+    on_progress(done, f"{where}, {step}")
 
 
 def _interferes(assumption: Assumption) -> bool:

@@ -2,20 +2,25 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness.assumptions import Assumption
 from multicast_harness.ingest.configs.base._line_rules import Impact
-from multicast_harness.ingest.configs.base.model import Bridge, Device, Port, RoutedInterface
+from multicast_harness.ingest.configs.base.model import Bridge, Cluster, Device, Port, RoutedInterface
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft.uplinks import is_in_subnet, uplink
 from multicast_harness.workflows.rollout._inventory import Inventory
 from multicast_harness.workflows.rollout._line_diff import Change, Unverified
 
-_SNOOPING = re.compile(r"(?:mc|multicast[-_ .]?|mcast[-_])(?:snoop|querier)", re.IGNORECASE)
+_SNOOPING = re.compile(r"(?:mc|multicast[-_ .]?|mcast[-_])(?:vlan[-_])?(?:snoop|querier)", re.IGNORECASE)
+_WORKLOAD = re.compile(r"(?:transport|mcastaddr|mcastport|netmtu) ?:")
+_DEFAULT_TOKEN_MS = {"corosync": 3000, "cman": 10_000}
+"""The longest default of any release."""
+_TOKEN = re.compile(r'token ?: *\d+|<totem token="\d+" ?/>')
 _COMPARED = re.compile(r"(?:connection\.id|id|NAME) ?[:=]|bridge[-_]vids ")
 """Connection names and VLAN lists, whose effect is fully captured by the parsed interfaces."""
 
@@ -25,14 +30,39 @@ def is_snooping_change(change: Change) -> bool:
     return change.setting.is_used and _SNOOPING.search(change.setting.clause.text) is not None
 
 
+def is_workload_change(change: Change) -> bool:
+    """Whether a line of corosync.conf sets the transport, the group, the port or the packet size."""
+    return change.setting.is_used and _WORKLOAD.match(change.setting.clause.text) is not None
+
+
 def unverified_lines(
-    old: Configuration, new: Configuration, changes: Sequence[Change], inventory: Inventory
+    old: Configuration,
+    new: Configuration,
+    changes: Sequence[Change],
+    inventory: Inventory,
+    *,
+    has_workload: bool,
 ) -> Iterator[Unverified | Assumption]:
     """Yield the changed lines of a host or cluster file that were not evaluated.
 
     The model evaluates snooping and queriers on bridges. New interfaces are harmless if they leave the
-    existing ones alone.
+    existing ones alone. ``has_workload`` is true if both sides are simulated with the cluster's own traffic.
     """
+    if has_workload and old.device.cluster is not None and any(map(is_workload_change, changes)):
+        reason = "all nodes must be restarted together to use the new setting"
+        yield from (
+            change.unverified(reason).out_of_scope() for change in changes if is_workload_change(change)
+        )
+        changes = [change for change in changes if not is_workload_change(change)]
+        new = replace(new, device=replace(new.device, cluster=old.device.cluster))
+    if (
+        old.device.cluster
+        and new.device.cluster
+        and _raises_token(old.device.cluster, new.device.cluster, new)
+    ):
+        changes = [change for change in changes if not _TOKEN.fullmatch(change.setting.clause.text)]
+        cluster = replace(new.device.cluster, token_ms=old.device.cluster.token_ms)
+        new = replace(new, device=replace(new.device, cluster=cluster))
     is_intact = _keeps_interfaces(old.device, new.device, inventory)
     is_simulated = is_intact and _bridges_are_simulated(old, new, inventory)
     added = _interface_names(new.device) - _interface_names(old.device)
@@ -55,6 +85,16 @@ def unverified_lines(
             file=new.ledger.source,
             reason="the resulting host configuration changes in a way that is not evaluated",
         )
+
+
+def _raises_token(old: Cluster, new: Cluster, file: Configuration) -> bool:
+    """Whether the token timeout grows, which only delays the detection of a failure.
+
+    An explicit consensus timeout would have to grow with it.
+    """
+    if any("consensus" in line.text for line in file.ledger.lines):
+        return False
+    return (new.token_ms or 0) > (old.token_ms or _DEFAULT_TOKEN_MS.get(file.platform.name, math.inf))
 
 
 def _bridges_are_simulated(old: Configuration, new: Configuration, inventory: Inventory) -> bool:
@@ -111,6 +151,8 @@ def _is_kept(old: object, new: object) -> bool:
         settings = dict(new.settings)
         if _has_more_vlans(str(old.settings.get("vlans", "")), str(settings.get("vlans", ""))):
             settings["vlans"] = old.settings["vlans"]
+        settings.pop("vlan_snooping", None)
+        settings |= {key: value for key, value in old.settings.items() if key == "vlan_snooping"}
         return old == replace(new, snooping=old.snooping, querier=old.querier, settings=settings)
     if isinstance(old, Port) and isinstance(new, Port):
         allowed = old.allowed if _has_more_vlans(old.allowed, new.allowed) else new.allowed

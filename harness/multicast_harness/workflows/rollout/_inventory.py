@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness.assumptions import AssumptionTopic
-from multicast_harness.ingest.configs.base.model import Device, Port
+from multicast_harness.ingest.configs.base.model import Device
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._port_usage import SPARE, Interface, interfaces
 from multicast_harness.ingest.draft.cabling import DiscoveredLinks
@@ -44,6 +44,13 @@ class Inventory:
         return (*self.switches, *(node.name for node in self.cluster.nodes))
 
     @cached_property
+    def node_addresses(self) -> tuple[str, ...]:
+        """The addresses of the cluster's nodes, or nothing if the nodes have other or unknown addresses."""
+        nodes = self.cluster.nodes
+        is_known = not self.is_routed and all(node.address and not node.has_made_up_address for node in nodes)
+        return tuple(node.address for node in nodes) if is_known else ()
+
+    @cached_property
     def in_use(self) -> dict[str, dict[str, Interface]]:
         """The ports and LAGs of each switch that may have something connected."""
         return {
@@ -60,6 +67,32 @@ class Inventory:
         return frozenset(
             (end.switch, end.port.name) for end in switch_link_ends(devices, self.cables) if end.port
         )
+
+    @cached_property
+    def simulated_links(self) -> frozenset[tuple[str, str]]:
+        """The ports and LAGs of the links between switches whose ports are known at both ends."""
+        links = ([self._group(*end) for end in link.ends] for link in self.cluster.links)
+        return frozenset(end for ends in links if None not in ends for end in ends if end)
+
+    @cached_property
+    def node_access_ports(self) -> frozenset[tuple[str, str]]:
+        """The access ports and LAGs that lead to a cluster node without a bridge."""
+        ends = (self._group(*end) for node in self.cluster.nodes for end in node.ends)
+        return frozenset(end for end in ends if end and not self.in_use[end[0]][end[1]].is_trunk)
+
+    def _group(self, switch: str, port: str) -> tuple[str, str] | None:
+        found = self.in_use.get(switch, {}).get(port)
+        return (switch, found.group.name) if found and found.group.name in self.in_use[switch] else None
+
+    @cached_property
+    def gateways(self) -> dict[int, list[str]]:
+        """For each VLAN, the switches that have an address in it."""
+        gateways: dict[int, list[str]] = {}
+        for switch, found in self.switches.items():
+            for routed in found.device.routed.values():
+                if routed.vlan is not None and routed.address != "none" and not routed.is_down:
+                    gateways.setdefault(routed.vlan, []).append(switch)
+        return gateways
 
     @cached_property
     def endpoints(self) -> dict[int, list[tuple[str, Interface]]]:
@@ -79,9 +112,7 @@ class Inventory:
         """The VLANs that may carry traffic: those with hosts or an IP interface, and the cluster's."""
         if self.only_vlan is not None:
             return frozenset({self.only_vlan})
-        routed = (routed for found in self.switches.values() for routed in found.device.routed.values())
-        addressed = {found.vlan for found in routed if found.vlan is not None and found.address != "none"}
-        return frozenset({self.cluster_vlan, *self.endpoints, *addressed})
+        return frozenset({self.cluster_vlan, *self.endpoints, *self.gateways})
 
     @cached_property
     def is_routed(self) -> bool:
@@ -138,20 +169,3 @@ def is_multi_chassis(device: Device) -> bool:
 def names_any(description: str, names: Collection[str]) -> bool:
     """Whether a port description names one of the devices."""
     return bool(description) and any(mentions(description, name) for name in names)
-
-
-def with_old_cabling(name: str, old: Device, new: Configuration, in_use: Collection[str]) -> Configuration:
-    """Return the new configuration with the old host name and descriptions, and with unused ports unchanged.
-
-    The importer infers links from port descriptions, but editing a description does not change a link.
-    """
-
-    def carried_over(before: Mapping[str, Port], after: Mapping[str, Port]) -> dict[str, Port]:
-        ports = {name: port for name, port in before.items() if name not in in_use or name in after}
-        return {
-            name: replace(after[name], description=port.description) if name in in_use else port
-            for name, port in ports.items()
-        }
-
-    ports, lags = carried_over(old.ports, new.device.ports), carried_over(old.lags, new.device.lags)
-    return replace(new, device=replace(new.device, host=name, ports=ports, lags=lags))

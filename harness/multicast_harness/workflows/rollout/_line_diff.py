@@ -19,6 +19,7 @@ from multicast_harness.ingest.draft._redaction import redacted_lines
 from multicast_harness.ingest.draft._site import quote
 from multicast_harness.ingest.outputs.base.text import Line
 
+CLUSTER_ONLY = "the change was simulated only with the cluster's traffic"
 _REVISION = re.compile(r' config_version="\d+"')
 """The revision counter of cluster.conf, which shares a line with the cluster's name."""
 

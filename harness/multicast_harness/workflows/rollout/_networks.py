@@ -2,26 +2,57 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from functools import cached_property
+from ipaddress import IPv4Interface, IPv4Network
 
-from multicast_harness.ingest.configs.base.model import Port
-from multicast_harness.ingest.configs.read import Configuration
+from multicast_harness.assumptions import Assumption, AssumptionKind
+from multicast_harness.ingest.configs.base.model import STANDARD_MTU
+from multicast_harness.ingest.configs.base.vlan_ranges import vlans as listed_vlans
 from multicast_harness.ingest.draft._port_usage import Interface, interfaces
-from multicast_harness.ingest.draft.evidence import Evidence, Neighbour
-from multicast_harness.ingest.draft.model import Draft, ScenarioValue
-from multicast_harness.ingest.draft.names import match_device_name, to_scenario_name
-from multicast_harness.ingest.draft.network import draft
-from multicast_harness.ingest.draft.text import network_text
-from multicast_harness.workflows.rollout._inventory import Inventory, names_any
-from multicast_harness.workflows.rollout._switch_differences import multicast_settings
+from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch, ScenarioValue
+from multicast_harness.ingest.draft.names import to_scenario_name
+from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
+from multicast_harness.ingest.draft.uplinks import uplink
+from multicast_harness.workflows.rollout._departures import departed_nodes
+from multicast_harness.workflows.rollout._grouping import Grouping, Host, Sample
+from multicast_harness.workflows.rollout._inventory import Inventory
+from multicast_harness.workflows.rollout._site import Site
+from multicast_harness.workflows.rollout._workload import Workload, workload_of
 
-MAX_HOSTS_PER_SWITCH = 3
-"""Outside the cluster, this many ports per switch are sampled to represent the hosts of a VLAN."""
+_ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
+_DEFAULT_SUBNET = "10.77.0.0/16"
+_NOT_SETTINGS = frozenset({"lines", "line", "name"})
 
-_Endpoint = tuple[str, Interface]
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Model:
+    """A network on one side of a change, with its traffic.
+
+    ``departed`` has the reason for each host that is missing from it. ``outage`` explains the loss if the
+    configurations do not.
+    """
+
+    draft: Draft
+    workload: Workload
+    departed: Mapping[str, str] = field(default_factory=dict)
+    outage: str = ""
+    unicast_only: frozenset[str] = frozenset()
+
+    @property
+    def settings(self) -> Hashable:
+        """Everything that decides the result of a simulation."""
+        draft = self.draft
+        return (
+            tuple((switch.name, freeze(switch.settings), freeze(switch.bond)) for switch in draft.switches),
+            tuple(repr(replace(node, why="")) for node in draft.nodes),
+            tuple(replace(link, why="") for link in draft.links),
+            self.workload,
+        )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -29,169 +60,393 @@ class Network:
     """One network before and after the change. It represents all ``vlans``, which have equal settings."""
 
     vlans: tuple[int, ...]
-    today: Draft
-    planned: Draft
+    sample: Sample
+    today: Model
+    planned: Model
     is_cluster: bool = False
-
-    @property
-    def is_changed(self) -> bool:
-        """Whether the change alters the modelled network."""
-        return network_text(self.today) != network_text(self.planned)
 
     @property
     def loses_querier(self) -> bool:
         """Whether the change removes the last querier."""
-        return _has_querier(self.today) and not _has_querier(self.planned)
+        return self._has_querier(self.today) and not self._has_querier(self.planned)
+
+    def _has_querier(self, model: Model) -> bool:
+        for switch in model.draft.switches:
+            settings = _mapping(_mapping(switch.settings.get("vlans")).get(str(self.vlans[0])))
+            if settings.get("querier", switch.settings.get("querier")):
+                return True
+        return False
 
 
-def _has_querier(network: Draft) -> bool:
-    for switch in network.switches:
-        vlans = switch.settings.get("vlans")
-        settings = vlans.get(str(network.vlan)) if isinstance(vlans, Mapping) else switch.settings
-        if isinstance(settings, Mapping) and settings.get("querier"):
-            return True
-    return False
+def freeze(value: ScenarioValue | None) -> Hashable:
+    """Return scenario settings in a form that can be hashed, without names and source lines."""
+    if isinstance(value, Mapping):
+        return frozenset((key, freeze(item)) for key, item in value.items() if key not in _NOT_SETTINGS)
+    return tuple(map(freeze, value)) if isinstance(value, tuple) else value
 
 
-def flooded(network: Network) -> Network:
-    """Return a network without snooping or firewalls, in which multicast reaches whatever unicast reaches."""
-
-    def without_snooping(settings: Mapping[str, ScenarioValue]) -> Mapping[str, ScenarioValue]:
-        kept = {key: value for key, value in settings.items() if key in {"profile", "mtu"}}
-        vlans = settings.get("vlans")
-        if isinstance(vlans, Mapping):
-            return kept | {"vlans": {vlan: {"snooping": False} for vlan in vlans}}
-        return kept | {"snooping": False}
-
-    def flood(side: Draft) -> Draft:
-        switches = tuple(
-            replace(switch, settings=without_snooping(switch.settings)) for switch in side.switches
-        )
-        return replace(
-            side, switches=switches, nodes=tuple(replace(node, firewall={}) for node in side.nodes)
-        )
-
-    return replace(network, today=flood(network.today), planned=flood(network.planned))
+def _mapping(value: ScenarioValue | None) -> Mapping[str, ScenarioValue]:
+    return value if isinstance(value, Mapping) else {}
 
 
-class OtherVlans:
-    """Drafts the networks of the hosts that are not cluster nodes."""
+class Networks:
+    """Selects and drafts the networks that a change alters.
 
-    def __init__(
-        self,
-        inventory: Inventory,
-        planned: Mapping[str, Configuration],
-        neighbours: Sequence[Neighbour],
-    ) -> None:
-        self._inventory = inventory
-        self._sides = (inventory.switches, planned)
-        self._ports = [
-            {name: interfaces(found.device) for name, found in side.items()} for side in self._sides
+    ``with_gateways`` adds a host without multicast for each address of a switch.
+    """
+
+    def __init__(self, inventory: Inventory, today: Site, planned: Site, *, with_gateways: bool) -> None:
+        self._with_gateways = with_gateways
+        self._inventory, self._today, self._planned = inventory, today, planned
+        self.planned_cluster = planned.draft(inventory.cluster.vlan, inventory.cluster)
+        drafts = (inventory.cluster, self.planned_cluster)
+        self._bridges = [
+            {switch.name: switch for switch in side.switches if self._is_bridge(switch)} for side in drafts
         ]
-        between_switches = [
-            found for found in neighbours if match_device_name(found.name, inventory.switches)
-        ]
-        self._evidence = Evidence(neighbours=between_switches)
+        self._shares_queriers = any(
+            bridge.settings.get("vlan_snooping") is False and bridge.settings.get("snooping") is not False
+            for side in self._bridges
+            for bridge in side.values()
+        )
+        self._grouping = Grouping(
+            today.devices,
+            planned.devices,
+            (link for side in drafts for link in side.links),
+            shares_queriers=self._shares_queriers,
+        )
+        self._stand_ins: dict[tuple[int, str], DraftNode] = {}
 
     @cached_property
-    def changed(self) -> list[tuple[tuple[int, ...], list[_Endpoint]]]:
-        """The changed VLANs with a sample of their hosts' ports. VLANs that are alike share an entry."""
-        alike: dict[Hashable, tuple[list[int], list[_Endpoint]]] = {}
-        for vlan, endpoints in sorted(self._inventory.endpoints.items()):
-            is_cluster = vlan == self._inventory.cluster_vlan
-            if len(endpoints) < 2 or (is_cluster and not self._has_other_hosts(endpoints)):
-                continue
-            sample = self._sample(vlan, endpoints)
-            before, after = (self._state(side, vlan, sample) for side in (0, 1))
-            if before != after:
-                key = _without_subnet(before), _without_subnet(after), is_cluster
-                alike.setdefault(key, ([], sample))[0].append(vlan)
+    def cluster(self) -> Network | None:
+        """The cluster's network, or None if the change does not alter it."""
+        vlan = self._inventory.cluster_vlan
+        sample = self._grouping.sample(vlan, self._nodes)
+        today = self._model(self._today, self._inventory.cluster, sample, is_cluster=True, vlan=vlan)
+        planned = self._model(self._planned, self.planned_cluster, sample, is_cluster=True, vlan=vlan)
+        if today.settings == planned.settings or len(today.draft.nodes) < 2:
+            return None
+        return Network(vlans=(vlan,), sample=sample, today=today, planned=planned, is_cluster=True)
+
+    @cached_property
+    def changed_vlans(self) -> list[tuple[tuple[int, ...], Sample]]:
+        """The changed VLANs, with a sample of their other hosts. Equivalent VLANs share an entry."""
+        alike: dict[Hashable, tuple[list[int], Sample]] = {}
+        for vlan in sorted({*self._inventory.endpoints, *self._inventory.gateways}):
+            if self._inventory.only_vlan == vlan or self._may_change:
+                sample = self._sample(vlan)
+                if sample is not None and sample.is_changed:
+                    key = (
+                        sample.shape,
+                        vlan in {self._inventory.cluster_vlan, self._inventory.only_vlan} and vlan,
+                    )
+                    alike.setdefault(key, ([], sample))[0].append(vlan)
         return [(tuple(vlans), sample) for vlans, sample in alike.values()]
 
-    def network(self, vlans: tuple[int, ...], sample: Sequence[_Endpoint]) -> Network:
-        """Draft the first of some VLANs, with one host on each sampled port."""
-        names = _host_names(sample, self._inventory.switches)
-        today, planned = (
-            draft(list(self._with_hosts(side, vlans[0], sample, names)), None, "", vlans[0], self._evidence)
-            for side in (0, 1)
+    def others(self, groups: Sequence[tuple[tuple[int, ...], Sample]]) -> list[Network]:
+        """Draft the first VLAN of each group, and return those whose drafts differ."""
+        if not groups:
+            return []
+        cabled = self._inventory.cluster
+        hosts = [host for vlans, sample in groups for host in self._hosts_of(vlans[0], sample)]
+        # The traffic of stand-ins is invented, so it cannot show whether a new filter is harmful.
+        sites = (self._today, self._planned.with_filters_of(self._today))
+        sides = [(site, site.draft(cabled.vlan, cabled, hosts)) for site in sites]
+        networks = []
+        for vlans, sample in groups:
+            today, planned = (self._model(*side, sample, is_cluster=False, vlan=vlans[0]) for side in sides)
+            if today.settings != planned.settings:
+                networks.append(Network(vlans=vlans, sample=sample, today=today, planned=planned))
+        return networks
+
+    def remodel(self, network: Network, site: Site) -> Model:
+        """Return a network with the configurations of another site."""
+        cabled, vlan = self._inventory.cluster, network.vlans[0]
+        site = site if network.is_cluster else site.with_filters_of(self._today)
+        whole = site.draft(cabled.vlan, cabled, self._hosts_of(vlan, network.sample))
+        return self._model(site, whole, network.sample, is_cluster=network.is_cluster, vlan=vlan)
+
+    # --- slicing --------------------------------------------------------------------------------------------
+
+    def _is_bridge(self, switch: DraftSwitch) -> bool:
+        return switch.name not in self._today.switches and switch.is_read
+
+    def _model(self, site: Site, whole: Draft, sample: Sample, *, is_cluster: bool, vlan: int) -> Model:
+        """Cut the sampled devices out of a draft."""
+        departed = departed_nodes(self._today, site, self._inventory.cluster) if is_cluster else {}
+        names = {host.name for host in sample.hosts} - departed.keys()
+        nodes = tuple(
+            node if is_cluster else replace(node, firewall={}) for node in whole.nodes if node.name in names
         )
-        return Network(vlans=vlans, today=today, planned=planned)
+        # A bridge that has no sampled host may still be a querier.
+        bridges = {switch.name for switch in whole.switches if switch.name not in site.switches}
+        ends = {name: {end for end, _ in _uplinks(whole, name)} for name in bridges}
+        kept = sample.switches | {end for node in nodes for end, _ in node.ends}
+        kept |= {
+            switch.name
+            for switch in whole.switches
+            if switch.name in bridges and switch.settings.get("querier") and ends[switch.name] <= kept
+        }
+        kept |= {end for name in bridges & kept for end in ends[name]}
+        draft = replace(
+            whole,
+            switches=tuple(switch for switch in whole.switches if switch.name in kept),
+            nodes=nodes,
+            links=tuple(link for link in whole.links if kept.issuperset(link.between)),
+        )
+        workload = workload_of(site.cluster) if is_cluster else Workload()
+        draft = (
+            _with_mtus(draft, site, self._node_mtu(workload))
+            if is_cluster
+            else self._with_addresses(draft, vlan)
+        )
+        return Model(
+            draft=self._without_unrelated(draft, vlan),
+            workload=workload,
+            departed=departed,
+            unicast_only=frozenset(host.name for host in sample.hosts if not host.uses_multicast),
+            outage="; ".join(
+                why for (name, where), why in site.outages.items() if name in kept and where in {None, vlan}
+            ),
+        )
 
-    def _has_other_hosts(self, endpoints: Sequence[_Endpoint]) -> bool:
-        """Whether the cluster's VLAN has hosts that the simulation of the cluster does not represent."""
-        names = [node.name for node in self._inventory.cluster.nodes]
-        with_nodes = [switch for switch, port in endpoints if self._leads_to(switch, port, names)]
-        if not self._inventory.cluster_uses_multicast:
-            return len(endpoints) > max(len(with_nodes), len(names))
-        return any(switch not in with_nodes for switch, _ in endpoints)
+    def _node_mtu(self, workload: Workload) -> int:
+        """Return the MTU of unknown nodes. They must fragment packets that today's network cannot carry."""
+        if workload.packet != workload_of(self._today.cluster).packet:
+            return workload.packet
+        cluster, in_use = self._inventory.cluster, self._inventory.in_use
+        ends = (end for item in (*cluster.nodes, *cluster.links, *cluster.switches) for end in item.ends)
+        ports = filter(None, (in_use.get(switch, {}).get(port) for switch, port in ends))
+        sizes = (
+            found.device.max_packet_size(port) for found in ports for port in found.members or (found.port,)
+        )
+        return min((workload.packet, *sizes))
 
-    def _leads_to(self, switch: str, interface: Interface, names: Sequence[str]) -> bool:
-        seen = self._inventory.cables.at(switch, interface.port)
-        return any(name in names for name in seen) or names_any(interface.port.description, names)
+    def _with_addresses(self, draft: Draft, vlan: int) -> Draft:
+        """Give the stand-ins unused addresses, in the VLAN's own subnet if a switch has an address in it."""
+        own = (address for address, number in self._switch_addresses.items() if number == vlan)
+        known = None if vlan == self._inventory.cluster_vlan else next(own, None)
+        subnet = known.network if known else IPv4Network(draft.subnet or _DEFAULT_SUBNET)
+        taken = {*(str(address.ip) for address in self._switch_addresses), *(n.address for n in draft.nodes)}
+        taken.update(_ADDRESS.findall(repr([switch.settings for switch in draft.switches])))
+        while subnet.prefixlen and subnet.num_addresses < 4 * (len(draft.switches) + len(draft.nodes)):
+            subnet = subnet.supernet()
+        # The planner assigns addresses to switches from the end of the subnet.
+        free = (
+            text for n in range(subnet.num_addresses // 2, 0, -1) if (text := str(subnet[n])) not in taken
+        )
+        nodes = tuple(node if node.address else replace(node, address=next(free, "")) for node in draft.nodes)
+        return replace(draft, subnet=str(subnet), nodes=nodes)
 
-    def _sample(self, vlan: int, endpoints: Sequence[_Endpoint]) -> list[_Endpoint]:
-        """Choose a few ports of each switch, preferring those that leave the VLAN and those with a name."""
-        counts: Counter[str] = Counter()
-        sample = []
-        for switch, port in sorted(
-            endpoints, key=lambda e: (self._stays(vlan, *e), not e[1].port.description)
+    @cached_property
+    def _switch_addresses(self) -> dict[IPv4Interface, int | None]:
+        """The VLAN of each IPv4 address of a switch before the change."""
+        found = {}
+        for routed in (
+            routed for device in self._today.devices.values() for routed in device.routed.values()
         ):
-            counts[switch] += 1
-            if counts[switch] <= MAX_HOSTS_PER_SWITCH:
-                sample.append((switch, port))
-        return sample
+            with suppress(ValueError):
+                found[IPv4Interface(routed.address)] = routed.vlan
+        return found
 
-    def _stays(self, vlan: int, switch: str, old: Interface) -> bool:
-        """Whether a host is still in the VLAN. Only a described access port is known to have one."""
-        new = self._ports[1][switch].get(old.port.name)
-        is_known = bool(old.port.description) and not old.is_trunk
-        return not is_known or (new is not None and new.is_up and new.forwards(vlan))
+    def _without_unrelated(self, draft: Draft, vlan: int) -> Draft:
+        """Remove the ports that nothing is connected to, and the VLANs that cannot affect this one."""
+        used = {end for item in (*draft.nodes, *draft.links, *draft.switches) for end in item.ends}
 
-    def _state(self, side: int, vlan: int, sample: Sequence[_Endpoint]) -> tuple[tuple[str, object], ...]:
-        """Return everything that the draft of a VLAN depends on."""
-        state: list[tuple[str, object]] = []
-        for switch, configuration in self._sides[side].items():
-            settings = multicast_settings(configuration.device, vlan)
-            state.extend((f"{switch} {key}", value) for key, value in sorted(settings.items()))
-        for switch, name in sorted(self._inventory.link_ports):
-            port = self._ports[side][switch].get(name)
-            state.append((f"{switch} {name}", port is not None and port.forwards(vlan)))
-        state.extend((f"{s} {port.port.name}", side == 0 or self._stays(vlan, s, port)) for s, port in sample)
-        return tuple(state)
+        def trimmed(switch: DraftSwitch) -> DraftSwitch:
+            settings = dict(switch.settings)
+            ports = {name: _mapping(port) for name, port in _mapping(settings.get("ports")).items()}
+            if self._is_bridge(switch) or not ports:
+                return switch
+            others = repr({key: value for key, value in settings.items() if key != "ports"})
+            kept: set[str] = set()
+            for name, port in ports.items():
+                members = port.get("members")
+                group = {name, *map(str, members if isinstance(members, tuple) else ())}
+                if any((switch.name, part) in used or repr(part) in others for part in group):
+                    kept |= group
+            settings["ports"] = {name: port for name, port in ports.items() if name in kept}
+            vlans = {key: _mapping(entry) for key, entry in _mapping(settings.get("vlans")).items()}
+            if vlans and not self._shares_queriers:
+                needed = {vlan, *(node.vlan for node in draft.nodes), *(link.vlan for link in draft.links)}
+                needed |= {number for link in draft.links for number in link.vlans or ()}
+                related = {*map(str, needed)}
+                related |= {
+                    str(ports[name].get(key)) for name in kept & ports.keys() for key in ("vlan", "native")
+                }
+                related |= {str(_mapping(entry.get("private")).get("primary")) for entry in vlans.values()}
+                settings["vlans"] = {key: entry for key, entry in vlans.items() if key in related} or vlans
+            return replace(switch, settings=settings)
 
-    def _with_hosts(
-        self, side: int, vlan: int, sample: Sequence[_Endpoint], names: Sequence[str]
-    ) -> Iterator[Configuration]:
-        """Yield the switches with only their links and the sampled ports, which become access ports."""
-        for switch, configuration in self._sides[side].items():
-            device = configuration.device
-            links = {name for owner, name in self._inventory.link_ports if owner == switch}
-            ports = {name: port for name, port in device.ports.items() if name in links or port.lag in links}
-            for (owner, old), host in zip(sample, names, strict=True):
-                if owner == switch and (side == 0 or self._stays(vlan, owner, old)):
-                    ports[old.port.name] = Port(
-                        name=old.port.name, mode="access", vlan=vlan, description=host
+        return replace(draft, switches=tuple(map(trimmed, draft.switches)))
+
+    # --- hosts ----------------------------------------------------------------------------------------------
+
+    @cached_property
+    def _may_change(self) -> bool:
+        old, new = (
+            {name: freeze(bridge.settings) for name, bridge in side.items()} for side in self._bridges
+        )
+        return old != new or self._today.devices != self._planned.devices
+
+    @cached_property
+    def _nodes(self) -> list[Host]:
+        """The cluster's nodes, once for each of their links."""
+        cluster, is_configured = self._inventory.cluster, self._today.cluster is not None
+        return [
+            Host(
+                name=node.name,
+                switch=switch,
+                port=port,
+                bridge=node.on if node.on in self._bridges[0] else "",
+                is_unique=is_configured or bool(node.firewall or node.bond) or node.on in self._bridges[0],
+            )
+            for node in cluster.nodes
+            for switch, port in (_uplinks(cluster, node.on) if node.on in self._bridges[0] else ())
+            or node.ends
+        ]
+
+    @cached_property
+    def _node_ports(self) -> dict[tuple[str, str], Host]:
+        """The nodes by the ports or LAGs that they are connected to."""
+        in_use = self._inventory.in_use
+        return {
+            (host.switch, found.group.name): host
+            for host in self._nodes
+            if (found := in_use.get(host.switch, {}).get(host.port)) is not None
+        }
+
+    @cached_property
+    def _planned_ports(self) -> dict[str, dict[str, Interface]]:
+        return {name: interfaces(device) for name, device in self._planned.devices.items()}
+
+    def _sample(self, vlan: int) -> Sample | None:
+        """Sample the hosts of a VLAN. Return None if it has no hosts besides the cluster, or only one."""
+        hosts = list(self._possible_hosts(vlan))
+        for switch in self._inventory.gateways.get(vlan, ()) if self._with_gateways else ():
+            if self._today.switches[switch].device.has_vlan(vlan) is not False:
+                name = self._add(vlan, DraftNode(name=switch, on=switch, vlan=vlan))
+                hosts.append(Host(name=name, switch=switch, port="", uses_multicast=False))
+        if hosts and vlan == self._inventory.cluster_vlan:
+            hosts += (
+                replace(node, uses_multicast=self._inventory.cluster_uses_multicast) for node in self._nodes
+            )
+        return self._grouping.sample(vlan, hosts) if len(hosts) > 1 else None
+
+    def _possible_hosts(self, vlan: int) -> Iterator[Host]:
+        """Yield a host for each port in a VLAN, and a guest for each bridge that carries it.
+
+        Only a described access port is known to have a host. The others are left out if the change removes
+        them from the VLAN, which is then reported as unverified.
+        """
+        bridges: set[str] = set()
+        for switch, old in self._inventory.endpoints.get(vlan, ()):
+            if not self._grouping.forwards(switch, old.port.name, vlan):
+                continue
+            port, node = old.port.name, self._node_ports.get((switch, old.port.name))
+            new = self._planned_ports[switch].get(port)
+            stays = new is not None and new.is_up and new.forwards(vlan)
+            if node is not None and node.bridge:
+                if stays and node.bridge not in bridges and self._may_have_guest(node.bridge, vlan):
+                    bridges.add(node.bridge)
+                    name = self._add(vlan, DraftNode(name=f"{node.name}-guest", on=node.bridge, vlan=vlan))
+                    old_traits, new_traits = (_bridge_traits(side[node.bridge]) for side in self._bridges)
+                    yield Host(
+                        name=name,
+                        switch=switch,
+                        port=port,
+                        bridge=node.bridge,
+                        traits=(old_traits, new_traits),
                     )
-            lags = {name: lag for name, lag in device.lags.items() if name in links}
-            yield replace(configuration, device=replace(device, host=switch, ports=ports, lags=lags))
+            elif node is not None and (vlan == self._inventory.cluster_vlan or not old.is_trunk):
+                continue
+            elif stays or (old.port.description and not old.is_trunk):
+                name = self._add(vlan, self._stand_in(switch, old, vlan))
+                yield Host(name=name, switch=switch, port=port)
+
+    def _may_have_guest(self, bridge: str, vlan: int) -> bool:
+        has_access_ports = vlan != DEFAULT_VLAN or any(
+            not p.is_trunk for _, p in self._inventory.endpoints[vlan]
+        )
+        return has_access_ports and all(
+            bridge in side and _passes(side[bridge], vlan) for side in self._bridges
+        )
+
+    @cached_property
+    def _described(self) -> Counter[str]:
+        ports = (port for ports in self._inventory.in_use.values() for port in ports.values())
+        names = (_first_word(port) for port in ports if not port.port.lag)
+        return Counter(name.lower() for name in (*names, *self._inventory.device_names))
+
+    def _stand_in(self, switch: str, interface: Interface, vlan: int) -> DraftNode:
+        """Return a host on a port, named after the first word of the description, or else after the port."""
+        name, port = _first_word(interface), interface.port
+        if not name or self._described[name.lower()] > 1:
+            name = to_scenario_name(f"{switch}-{port.name}".replace(".", "-"))
+        is_tagged = interface.is_trunk and not self._grouping.is_untagged(switch, port.name, vlan)
+        node = DraftNode(name=name, on=switch, port=port.name, vlan=vlan, tagged=is_tagged)
+        if not port.members:
+            return node
+        mode = "balance-xor" if port.bundling == "static" else "802.3ad"
+        return replace(node, bond={"mode": mode, "on": (f"{switch}:{port.name}",) * 2})
+
+    def _add(self, vlan: int, node: DraftNode) -> str:
+        """Register a stand-in. One that may exist in several VLANs gets the VLAN in its name."""
+        is_shared = not node.port or self._inventory.in_use[node.on][node.port].is_trunk
+        name = f"{node.name}-vlan{vlan}" if is_shared else node.name
+        self._stand_ins[vlan, name] = replace(node, name=name)
+        return name
+
+    def _hosts_of(self, vlan: int, sample: Sample) -> list[DraftNode]:
+        return [
+            self._stand_ins[key] for host in sample.hosts if (key := (vlan, host.name)) in self._stand_ins
+        ]
 
 
-def _without_subnet(state: Sequence[tuple[str, object]]) -> Hashable:
-    """Reduce addresses to their last octet, which decides a querier election within one subnet."""
-    return tuple(
-        (key, str(value).rpartition(".")[2] if key.endswith("address") else value) for key, value in state
+def _with_mtus(draft: Draft, site: Site, size: int) -> Draft:
+    """Give the nodes without a host configuration an MTU for the cluster's packets."""
+    unknown = {
+        node.name
+        for node in draft.nodes
+        if size > (node.mtu or STANDARD_MTU) and uplink(site.hosts, node.name, node.address) is None
+    }
+    if not unknown:
+        return draft
+    file = next((found.ledger.source for found in site.hosts if found.device.cluster is not None), "")
+    reason = f"nodes without a host configuration are assumed to have an MTU of {size}, because of netmtu"
+    # A draft omits a switch's default MTU unless it knows that a node sends jumbo frames.
+    defaults = {name: {"mtu": device.max_packet_size()} for name, device in site.devices.items()}
+    return replace(
+        draft,
+        switches=tuple(
+            replace(switch, settings={**defaults.get(switch.name, {}), **switch.settings})
+            for switch in draft.switches
+        ),
+        nodes=tuple(replace(node, mtu=size) if node.name in unknown else node for node in draft.nodes),
+        assumptions=(*draft.assumptions, Assumption(kind=AssumptionKind.GUESS, file=file, reason=reason)),
     )
 
 
-def _host_names(sample: Sequence[_Endpoint], switches: Mapping[str, object]) -> list[str]:
-    """Name each host after the first word of its port's description, or after the port."""
-    described = [
-        to_scenario_name("".join(port.port.description.split()[:1]).replace(".", "-")) for _, port in sample
-    ]
-    counts = Counter(name.lower() for name in (*described, *switches))
-    return [
-        name
-        if name and counts[name.lower()] == 1
-        else to_scenario_name(f"{switch}-{port.port.name}".replace(".", "-"))
-        for name, (switch, port) in zip(described, sample, strict=True)
-    ]
+def _first_word(interface: Interface) -> str:
+    return to_scenario_name("".join(interface.port.description.split()[:1]).replace(".", "-"))
+
+
+def _uplinks(draft: Draft, bridge: str) -> list[tuple[str, str]]:
+    """Return the switch and port at the far end of each link of a bridge."""
+    linked = (end for link in draft.links if bridge in link.between for end in link.ends if end[0] != bridge)
+    return [*linked, *(end for switch in draft.switches if switch.name == bridge for end in switch.ends)]
+
+
+def _bridge_traits(bridge: DraftSwitch) -> Hashable:
+    return freeze({key: value for key, value in bridge.settings.items() if key not in {"vlans", "address"}})
+
+
+def _passes(bridge: DraftSwitch, vlan: int) -> bool:
+    """Whether a bridge carries the tag of a VLAN on its uplink."""
+    if bridge.settings.get("vlan_aware") is False:
+        return True
+    for port in map(_mapping, _mapping(bridge.settings.get("ports")).values()):
+        allowed = port.get("vlans", "all")
+        text = ",".join(map(str, allowed)) if isinstance(allowed, tuple) else str(allowed)
+        if port.get("mode") == "trunk" and (text == "all" or vlan in (listed_vlans(text) or ())):
+            return True
+    return False

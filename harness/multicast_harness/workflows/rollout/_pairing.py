@@ -4,35 +4,46 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest.configs.read import Configuration
-from multicast_harness.workflows.rollout._firewall_lines import unverified_rules
+from multicast_harness.ingest.draft.evidence import HostRules
 from multicast_harness.workflows.rollout._line_diff import Change, Unverified, changed_settings
 from multicast_harness.workflows.rollout._snapshot import InputFile
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class DevicePair:
-    """Both versions of one device. A device without a usable new version is paired with itself."""
+    """Both versions of one device. A device without a usable new version is paired with itself.
+
+    ``outputs`` are the lines of command output in the old and the new file.
+    """
 
     old: Configuration
     new: Configuration
-    changes: Sequence[Change] = ()
+    outputs: tuple[frozenset[int], frozenset[int]] = (frozenset(), frozenset())
+    is_removed: bool = False
+
+    @cached_property
+    def changes(self) -> Sequence[Change]:
+        """The settings that differ."""
+        return () if self.old is self.new else changed_settings(self.old, self.new, *self.outputs)
 
 
 @dataclass(slots=True, kw_only=True)
 class Pairing:
-    """All devices, and the findings about whole files and firewalls."""
+    """All devices, both versions of each changed firewall, and the findings about whole files."""
 
     devices: list[DevicePair] = field(default_factory=list)
+    firewalls: list[tuple[Sequence[HostRules], Sequence[HostRules]]] = field(default_factory=list)
     findings: list[Unverified | Assumption] = field(default_factory=list)
 
 
 def pair_devices(old: Sequence[InputFile], new: Sequence[InputFile]) -> Pairing:
-    """Match two sets of files and compare each pair."""
+    """Match the devices in two sets of files."""
     pairing = Pairing()
-    for before, after in _pair_files(old, new):
+    for before, after in pair_files(old, new):
         is_same = before is not None and after is not None and before.digest == after.digest != b""
         problem = None if is_same else _file_problem(before, after)
         if problem is not None:
@@ -40,21 +51,25 @@ def pair_devices(old: Sequence[InputFile], new: Sequence[InputFile]) -> Pairing:
         if before is None:
             continue
         if after is None or problem is not None:
-            pairing.devices += (DevicePair(device, device) for device in before.configurations)
+            is_removed = after is None or after.is_empty
+            pairing.devices += (
+                DevicePair(found, found, is_removed=is_removed) for found in before.configurations
+            )
             continue
         if after.problem:
             reason = f"the file is unchanged and was ignored, because {after.problem}"
             pairing.findings.append(
                 Assumption(kind=AssumptionKind.NOT_PARSED, file=str(after.path), reason=reason)
             )
-        pairing.findings += unverified_rules(before.evidence.rules, after.evidence.rules)
+        if not is_same:
+            pairing.firewalls.append((before.evidence.rules, after.evidence.rules))
+        outputs = before.output_lines, after.output_lines
         for was, now in zip(before.configurations, after.configurations, strict=True):
-            changes = () if is_same else changed_settings(was, now, before.output_lines, after.output_lines)
-            pairing.devices.append(DevicePair(was, now, changes))
+            pairing.devices.append(DevicePair(was, now, outputs))
     return pairing
 
 
-def _pair_files(
+def pair_files(
     old: Sequence[InputFile], new: Sequence[InputFile]
 ) -> Iterator[tuple[InputFile | None, InputFile | None]]:
     """Yield each old file with its new version. A file without a counterpart is paired with None.
@@ -78,13 +93,11 @@ def _file_problem(old: InputFile | None, new: InputFile | None) -> Unverified | 
     reason = next((file.problem for file in present if file.problem), "")
     if not reason and old is not None and new is not None:
         kinds = [[bool(found.platform.profile) for found in file.configurations] for file in present]
-        cables = [
-            {(seen.host, seen.port, seen.name) for seen in file.evidence.neighbours} for file in present
-        ]
+        neighbours = [{seen.name for seen in file.evidence.neighbours} for file in present]
         if kinds[0] != kinds[1]:
             reason = "the file no longer describes the same devices"
-        elif cables[0] and not cables[0] >= cables[1]:
-            reason = "a neighbour has disappeared or moved, and cabling changes are not evaluated"
+        elif neighbours[0] and not neighbours[0] >= neighbours[1]:
+            reason = "a neighbour has disappeared from the table, and its new position is unknown"
     elif not reason and not present[0].is_neighbour_table:
         reason = "the file is missing after the change" if new is None else "new files are not evaluated"
     return Unverified(file=str(present[0].path), reason=reason) if reason else None

@@ -3,30 +3,53 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft.evidence import Evidence
+from multicast_harness.ingest.outputs.base.text import numbered_lines
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
 
+EMPTY = "the file is empty"
+UNKNOWN_FORMAT = "the file is not a configuration in any known format"
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+
+@dataclass(frozen=True, kw_only=True)
 class InputFile:
     """One file and what was parsed from it. ``name`` is its path relative to the snapshot's folder.
 
     ``problem`` explains why the file could not be used. ``digest`` is empty if it could not be read at all.
     ``output_lines`` are the numbers of the lines that belong to firewall listings or neighbour tables.
+    ``is_rejected`` is true for a cluster configuration that its program would not accept.
     """
 
     name: str
     path: Path
     digest: bytes = b""
     problem: str = ""
+    is_rejected: bool = False
+    text: str = ""
     configurations: tuple[Configuration, ...] = ()
     cluster: ClusterConfig | None = None
     cluster_text: str = ""
     evidence: Evidence = field(default_factory=Evidence)
     output_lines: frozenset[int] = frozenset()
+
+    @cached_property
+    def lines(self) -> tuple[str, ...]:
+        """The lines of the file, numbered as the parsers number them. A blank file has none."""
+        return tuple(line.text for line in numbered_lines(self.text)) if self.text.strip() else ()
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether the file contains nothing but white space."""
+        return self.problem == EMPTY
+
+    @property
+    def is_switch(self) -> bool:
+        """Whether the file configures a switch."""
+        return any(found.platform.profile for found in self.configurations)
 
     @property
     def hosts(self) -> tuple[str, ...]:

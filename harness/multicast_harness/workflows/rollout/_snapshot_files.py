@@ -4,31 +4,47 @@ from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness.ingest.input_files import InputFileError, ParsedInputs, parse_input_file
+from multicast_harness._secrets import redact
+from multicast_harness.errors import ScenarioError
+from multicast_harness.ingest.input_files import _MAX_BYTES, InputFileError, ParsedInputs, parse_input_file
 from multicast_harness.scenario.loader import SUFFIX
-from multicast_harness.workflows.rollout._snapshot import InputFile
+from multicast_harness.scenario.source.decoding import decode
+from multicast_harness.workflows.rollout._snapshot import EMPTY, UNKNOWN_FORMAT, InputFile
 
 MAX_FILES = 10_000
 _METADATA = frozenset({".git", ".hg", ".svn", ".harness", ".DS_Store", "Thumbs.db"})
 """Names of version control data, run folders and file manager caches."""
 
 
-def read_snapshots(old: Path, new: Path) -> tuple[list[InputFile], list[InputFile]]:
-    """Read both sides of a change. Raises InputFileError or ScenarioError."""
-    before = [_read(name, path) for name, path in _files(old)]
-    _require_configuration(old, before)
-    platforms = {file.name: _switch_platform(file) for file in before}
-    paths: Mapping[str, Path] = (
-        {before[0].name: new} if not (old.is_dir() or new.is_dir()) else dict(_files(new))
-    )
-    after = [_read(name, path, platforms.get(name, "")) for name, path in paths.items()]
+def read_snapshots(
+    old: Path, new: Path, on_progress: Callable[[str], None] = lambda _: None
+) -> tuple[list[InputFile], list[InputFile]]:
+    """Read both sides of a change. An unchanged file is parsed once. Raises HarnessError."""
+    old_paths = dict(_files(old))
+    paths = {old.name: new} if not (old.is_dir() or new.is_dir()) else dict(_files(new))
+    before: dict[str, InputFile] = {}
+    after = []
+    for name, path in old_paths.items():
+        on_progress(name)
+        is_same = name in paths and _digest(path) == _digest(paths[name]) != b""
+        before[name] = read_file(name, paths[name] if is_same else path, is_current=True)
+    _require_configuration(old, list(before.values()))
+    for name, path in paths.items():
+        on_progress(name)
+        was = before.get(name)
+        now = was if was and was.path == path else read_file(name, path, switch_platform(was) if was else "")
+        if was and was.is_switch and now.problem == UNKNOWN_FORMAT:
+            message = f"{path} is no longer a switch configuration; save the device's configuration again"
+            raise InputFileError(message)
+        after.append(now)
     if not after:
         _require_configuration(new, after)
-    return before, after
+    return list(before.values()), after
 
 
 def _require_configuration(path: Path, files: list[InputFile]) -> None:
@@ -36,7 +52,8 @@ def _require_configuration(path: Path, files: list[InputFile]) -> None:
         raise InputFileError(f"{path} contains no recognised configuration")
 
 
-def _switch_platform(file: InputFile) -> str:
+def switch_platform(file: InputFile) -> str:
+    """Return the platform of a file's switches, or an empty string if it has none or several."""
     platforms = {found.platform for found in file.configurations}
     return next((platform.name for platform in platforms if platform.profile and len(platforms) == 1), "")
 
@@ -66,16 +83,36 @@ def _files(root: Path) -> Iterator[tuple[str, Path]]:
             pending.extend(entry for entry in entries if entry.name not in _METADATA)
 
 
-def _read(name: str, path: Path, platform: str = "") -> InputFile:
-    """Read one file. ``platform`` is that of its old version, which an edit does not change."""
+def _digest(path: Path) -> bytes:
+    """Return the digest of a regular file, or nothing if it cannot be read."""
+    with suppress(OSError):
+        if path.is_file():
+            with path.open("rb") as stream:
+                return hashlib.file_digest(stream, "sha256").digest()
+    return b""
+
+
+def read_file(name: str, path: Path, platform: str = "", *, is_current: bool = False) -> InputFile:
+    """Read one file. ``platform`` is that of its old version, which an edit does not change.
+
+    Raises ScenarioError if the file ``is_current`` and is an invalid cluster configuration.
+    """
     file = InputFile(name=name, path=path)
     try:
         if path.exists() and not (path.is_file() or path.is_dir()):
             return replace(file, problem="the path is not a regular file")
         with path.open("rb") as stream:
-            file = replace(file, digest=hashlib.file_digest(stream, "sha256").digest())
+            data = stream.read(_MAX_BYTES)
     except OSError as error:
         return replace(file, problem=f"the file cannot be read: {(error.strerror or str(error)).lower()}")
+    file, text = replace(file, digest=_digest(path)), decode(data, "replace")
+    if not text.strip():
+        return replace(file, problem=EMPTY)
+    return _parse(file, text, platform, is_current=is_current)
+
+
+def _parse(file: InputFile, text: str, platform: str, *, is_current: bool) -> InputFile:
+    path = file.path
     given = ParsedInputs()
     try:
         parse_input_file(given, str(path), "")
@@ -85,10 +122,15 @@ def _read(name: str, path: Path, platform: str = "") -> InputFile:
             parse_input_file(given := ParsedInputs(), str(path), platform)
     except InputFileError as error:
         return replace(file, problem=str(error))
+    except ScenarioError as error:
+        if is_current:
+            raise
+        return replace(file, text=text, problem=redact(str(error.problems[0])), is_rejected=True)
     if not given.devices:
-        return replace(file, problem="the file is not a configuration in any known format")
+        return replace(file, problem=UNKNOWN_FORMAT)
     return replace(
         file,
+        text=text,
         configurations=tuple(given.devices),
         cluster=given.cluster,
         cluster_text=given.cluster_text,

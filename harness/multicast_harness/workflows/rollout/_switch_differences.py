@@ -1,7 +1,8 @@
-"""Differences between two versions of a switch that may harm traffic and that the model cannot evaluate.
+"""Differences in a switch that may harm traffic without failing the simulation.
 
-The model represents snooping, queriers and VLAN membership. For every other field, a change is accepted only
-if it cannot remove connectivity, such as an additional VLAN on a trunk or a larger MTU.
+The simulation knows both ends of a link between switches, and the traffic of the cluster's nodes. It does not
+know what lies behind other ports, so a change to them is accepted only if it cannot remove connectivity, such
+as an additional VLAN on a trunk or a larger MTU.
 """
 
 from __future__ import annotations
@@ -12,13 +13,23 @@ from enum import Enum, auto
 
 from multicast_harness.ingest.configs._unmodelled import CONSUMED, PER_PORT, UNMODELLED
 from multicast_harness.ingest.configs.base.line_coverage import vlan_subject
-from multicast_harness.ingest.configs.base.model import Device, Feature, Groups, Port, RoutedInterface, State
+from multicast_harness.ingest.configs.base.model import (
+    Device,
+    Feature,
+    Groups,
+    Port,
+    RoutedInterface,
+    State,
+    Vlan,
+)
 from multicast_harness.ingest.draft._port_usage import KNOWN_MODES, Interface, interfaces
 from multicast_harness.ingest.draft.names import is_management_port
 from multicast_harness.ingest.draft.ports import carries
 from multicast_harness.ingest.draft.switch_settings import vlan_settings
+from multicast_harness.workflows.rollout._access_lists import keeps_other_traffic
 from multicast_harness.workflows.rollout._inventory import Inventory, is_multi_chassis, names_any
 
+_IGMP_FILTER = r"igmp.* (?:filter|profile|access-group|report-policy|group-policy)|^(?:range|permit|deny)\b"
 _JUMBO = 9000
 """An explicit MTU below this size may be lower than a default that the importer does not know."""
 _EXERCISED = frozenset(
@@ -36,22 +47,35 @@ class Topic(Enum):
     """A family of settings whose changes are checked by comparing the parsed devices."""
 
     MULTICAST = auto()
+    ACL = auto()
     MTU = auto()
     VLAN = auto()
     OTHER = auto()
 
 
+class Coverage(Enum):
+    """The simulation that evaluates a difference."""
+
+    NONE = auto()
+    LINK = auto()
+    """That of all VLANs, with the switches' own addresses as further hosts."""
+    CLUSTER = auto()
+    """That of the cluster's own traffic."""
+
+
 @dataclass(frozen=True, slots=True)
 class Concern:
-    """A difference that was not evaluated. ``subjects`` are the ports and VLANs whose lines may cause it.
+    """A difference that needs a review unless its ``coverage`` is simulated.
 
-    ``syntax`` is a pattern that identifies the responsible lines, if one is known.
+    ``subjects`` are the ports and VLANs whose lines may cause it. ``syntax`` is a pattern that identifies
+    the responsible lines, if one is known.
     """
 
     topic: Topic
     subjects: tuple[str, ...]
     reason: str
     syntax: str = ""
+    coverage: Coverage = Coverage.NONE
 
 
 def concerns(switch: str, old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]:
@@ -63,10 +87,12 @@ def concerns(switch: str, old: Device, new: Device, inventory: Inventory) -> Ite
             "the software release or switch model changes, so the default settings may change too",
             "^ver(?:sion)? ",
         )
+    if old.mlag_domain != new.mlag_domain:
+        yield Concern(Topic.OTHER, (), "the MLAG domain changes")
     before, after = inventory.in_use[switch], interfaces(new)
     for name, interface in before.items():
         if inventory.only_vlan is None or interface.forwards(inventory.only_vlan):
-            yield from _used_port(interface, after.get(name), inventory)
+            yield from _used_port(switch, interface, after.get(name), inventory)
     for name, interface in after.items():
         if name not in before and interface.is_up and interface.port != _find(old, name):
             yield from _unused_port(switch, interface, _find(old, name), inventory)
@@ -81,19 +107,22 @@ def _find(device: Device, name: str) -> Port | None:
     return device.ports.get(name) or device.lags.get(name)
 
 
-def _used_port(old: Interface, new: Interface | None, inventory: Inventory) -> Iterator[Concern]:
+def _used_port(switch: str, old: Interface, new: Interface | None, inventory: Inventory) -> Iterator[Concern]:
     name = old.port.name
+    link = Coverage.LINK if (switch, old.group.name) in inventory.simulated_links else Coverage.NONE
     if new is None or (new.port.mode == "routed" and old.port.mode != "routed"):
         yield Concern(Topic.OTHER, (name,), f"{name} is in use but would no longer be a switch port")
         return
     if not new.is_up:
-        yield Concern(
-            Topic.OTHER, (name, old.port.lag, *old.port.members), f"{name} is in use but would be shut down"
-        )
+        # A LAG may need a minimum number of members, which is not modelled.
+        coverage = Coverage.NONE if old.port.lag and Interface(new.device, new.group).is_up else link
+        subjects = (name, old.port.lag, *old.port.members)
+        yield Concern(Topic.OTHER, subjects, f"{name} is in use but would be shut down", coverage=coverage)
     if _aggregation(old.port) != _aggregation(new.port):
-        yield Concern(
-            Topic.OTHER, (name, *old.port.members, *new.port.members), f"the LAG settings of {name} change"
-        )
+        coverage = link if _aggregation(old.port)[0] == _aggregation(new.port)[0] else Coverage.NONE
+        subjects = (name, *old.port.members, *new.port.members)
+        yield Concern(Topic.OTHER, subjects, f"the LAG settings of {name} change", coverage=coverage)
+    yield from _filters(old, new, is_node=(switch, old.group.name) in inventory.node_access_ports)
     if _options(old.port) != _options(new.port):
         tagging = {
             key for key, _ in _options(old.port).items() ^ _options(new.port).items()
@@ -103,18 +132,39 @@ def _used_port(old: Interface, new: Interface | None, inventory: Inventory) -> I
     size, new_size = (found.device.max_packet_size(found.port) for found in (old, new))
     was_default = old.port.mtu is None and old.group.mtu is None and old.device.mtu is None
     if new_size < size or (was_default and size < new_size < _JUMBO - new.device.header):
-        reason = "the MTU may decrease, and the cluster's packet size is not evaluated"
+        reason = "the MTU may decrease, and only the cluster's packet size is known"
         yield Concern(Topic.MTU, (name,), reason)
     elif new_size != size and old.group.settings.get("multi_chassis"):
         yield Concern(Topic.MTU, (name,), f"the MTU of {name} must match on both switches of the MLAG pair")
     if old.port.lag:
         yield from _member(old, new)
     else:
-        yield from _membership(old, new, inventory)
+        yield from _membership(old, new, inventory, link)
 
 
 def _aggregation(port: Port) -> tuple[object, ...]:
-    return port.lag, port.bundling, sorted(set(port.members))
+    """Return the structure of a LAG, followed by its mode."""
+    return (port.lag, sorted(set(port.members)), port.mlag, port.is_peer_link), port.bundling, port.lacp
+
+
+def _filters(old: Interface, new: Interface, *, is_node: bool) -> Iterator[Concern]:
+    """Filters depend on the traffic, which is known only for the cluster's nodes."""
+    name, cluster = old.port.name, Coverage.CLUSTER if is_node else Coverage.NONE
+    for key in ("acl_in", "acl_out"):
+        before, after = (found.device.acls.get(getattr(found.port, key)) for found in (old, new))
+        if before != after:
+            coverage = cluster if keeps_other_traffic(before, after) else Coverage.NONE
+            reason = f"the access list of {name} may drop traffic that is not simulated"
+            yield Concern(Topic.ACL, (name, ""), reason, coverage=coverage)
+    if old.port.refused_groups != new.port.refused_groups:
+        reason = f"the IGMP filter of {name} may refuse groups that are not simulated"
+        yield Concern(Topic.MULTICAST, (name,), reason, _IGMP_FILTER, cluster)
+    if new.port.storm_control not in {None, old.port.storm_control}:
+        yield Concern(
+            Topic.OTHER, (name,), f"the packet rate on {name} is unknown, so storm control may drop traffic"
+        )
+    if (old.port.protected, old.port.promiscuous) != (new.port.protected, new.port.promiscuous):
+        yield Concern(Topic.OTHER, (name,), f"the isolation of {name} changes")
 
 
 def _options(port: Port) -> dict[str, object]:
@@ -138,7 +188,9 @@ def _member(old: Interface, new: Interface) -> Iterator[Concern]:
                 )
 
 
-def _membership(old: Interface, new: Interface, inventory: Inventory) -> Iterator[Concern]:
+def _membership(
+    old: Interface, new: Interface, inventory: Inventory, coverage: Coverage
+) -> Iterator[Concern]:
     name = old.port.name
     if _vlan_fields(old.port) == _vlan_fields(new.port):
         return
@@ -149,15 +201,17 @@ def _membership(old: Interface, new: Interface, inventory: Inventory) -> Iterato
         subjects = (name, *old.port.members, *map(vlan_subject, lost))
         more = f" and {len(lost) - 1} more" if len(lost) > 1 else ""
         yield Concern(
-            Topic.VLAN, subjects, f"{name} is in use but would no longer carry VLAN {lost[0]}{more}"
+            Topic.VLAN,
+            subjects,
+            f"{name} is in use but would no longer carry VLAN {lost[0]}{more}",
+            coverage=coverage,
         )
     elif old.untagged != new.untagged or (
-        old.is_trunk and (old.port.native is None) != (new.port.native is None)
+        old.is_trunk
+        and (old.port.native, old.port.is_tagged_only) != (new.port.native, new.port.is_tagged_only)
     ):
         subjects = (name, *old.port.members, vlan_subject(old.untagged), vlan_subject(new.untagged))
-        yield Concern(
-            Topic.VLAN, subjects, f"the untagged VLAN of {name} changes, and VLAN tagging is not modelled"
-        )
+        yield Concern(Topic.VLAN, subjects, f"the untagged VLAN of {name} changes", coverage=coverage)
 
 
 def _is_lost(old: Interface, new: Interface, vlan: int) -> bool:
@@ -168,7 +222,7 @@ def _is_lost(old: Interface, new: Interface, vlan: int) -> bool:
 
 
 def _vlan_fields(port: Port) -> tuple[object, ...]:
-    return port.mode, port.vlan, port.native, port.allowed
+    return port.mode, port.vlan, port.native, port.allowed, port.is_tagged_only
 
 
 def _unused_port(switch: str, new: Interface, old: Port | None, inventory: Inventory) -> Iterator[Concern]:
@@ -187,12 +241,16 @@ def _vlans(old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]:
         before, after, subjects = old.vlans[number], new.vlans.get(number), (vlan_subject(number),)
         if after is None:
             yield Concern(Topic.VLAN, subjects, f"VLAN {number} is in use but would be deleted")
-        elif before.is_down != after.is_down or before.trunk_groups != after.trunk_groups:
-            yield Concern(Topic.OTHER, subjects, f"the state of VLAN {number} is not modelled")
+        elif _vlan_state(before) != _vlan_state(after):
+            yield Concern(Topic.OTHER, subjects, f"the state or type of VLAN {number} changes")
         elif any(name in old.bridges for name in {*before.tagged} ^ {*after.tagged}):
             yield Concern(Topic.VLAN, subjects, f"the bridge interface joins or leaves VLAN {number}")
         elif before.mtu != after.mtu and (after.mtu or 0) < (before.mtu or _JUMBO):
             yield Concern(Topic.MTU, subjects, f"the MTU of VLAN {number} may decrease")
+
+
+def _vlan_state(vlan: Vlan) -> tuple[object, ...]:
+    return vlan.is_down, vlan.trunk_groups, vlan.private, vlan.primary
 
 
 def _routed(old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]:
@@ -205,6 +263,9 @@ def _routed(old: Device, new: Device, inventory: Inventory) -> Iterator[Concern]
         if after is None or _reachability(before) != _reachability(after):
             reason = f"{name} changes, and a querier or gateway may depend on it"
             yield Concern(Topic.OTHER, (before.subject,), reason)
+        elif old.acls.get(before.acl_in) != new.acls.get(after.acl_in):
+            reason = f"the access list of {name} may drop traffic that is not simulated"
+            yield Concern(Topic.ACL, (before.subject, ""), reason)
         elif any(
             (now or 0) < (was or 0) for was, now in ((before.mtu, after.mtu), (before.ip_mtu, after.ip_mtu))
         ):
@@ -246,6 +307,7 @@ def multicast_settings(device: Device, vlan: int) -> dict[str, object]:
     settings |= {f"mld.{key}": value for key, value in _group_settings(device.mld, vlan)}
     for interface in (found for found in device.routed.values() if found.vlan == vlan):
         skipped = {"name", "description", "vlan", "vrf", "mtu", "ip_mtu", "settings", "has_ipv6", "runs_mld"}
+        skipped |= {"lines", "acl_in", "acl_out"}
         values = {field.name: getattr(interface, field.name) for field in fields(interface)}
         values = {key: value for key, value in (values | interface.settings).items() if key not in skipped}
         settings |= {f"interface.{key}": value for key, value in values.items()}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from multicast_harness.assumptions import Assumption
 from multicast_harness.ingest.configs.base._line_rules import Impact
@@ -13,8 +13,8 @@ from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._port_usage import interfaces
 from multicast_harness.ingest.draft.names import is_management_port
 from multicast_harness.workflows.rollout._inventory import Inventory, is_multi_chassis
-from multicast_harness.workflows.rollout._line_diff import Change, Setting, Unverified
-from multicast_harness.workflows.rollout._switch_differences import Concern, Topic
+from multicast_harness.workflows.rollout._line_diff import CLUSTER_ONLY, Change, Setting, Unverified
+from multicast_harness.workflows.rollout._switch_differences import Concern, Coverage, Topic
 
 _NEGATION = re.compile(r"^(?:no|undo) ")
 _LABEL = re.compile(
@@ -28,6 +28,9 @@ _TOPICS = {
         r"(?:ip |ipv6 |set |protocols )?(?:igmp|mld|pim|multicast|l2-multicast|unknown-multicast)"
         r"|(?:query|querier|membership|startup-query|query-response)-(?:interval|count)="
     ),
+    Topic.ACL: re.compile(
+        r"(?:ip (?:port )?)?access-(?:list|group)\b|(?:apply access-list|packet-filter|traffic-filter|acl) "
+    ),
     Topic.MTU: re.compile(r"(?:\S+ ){0,6}(?:mtu|jumbo|jumbo-?frame|default-max-frame-size)\b(?!=\D)"),
     Topic.VLAN: re.compile(
         r"switchport (?:access|trunk (?:allowed|native)) vlan"
@@ -37,6 +40,9 @@ _TOPICS = {
         r"|interfaces .* vlan members |vlans \S+ (?:vlan-id|interface|l3-interface) "
     ),
 }
+_LINK_SETTING = re.compile(
+    r"shutdown$|disable(?:d=yes)?$|channel-group \d+ mode |lacp mode |link-aggregation mode "
+)
 _ALLOWS_LOOP = re.compile(r"bpdu-?filter(?! disable)|^(?:undo stp enable|stp disable|no spanning-tree)$")
 _ENABLES = re.compile(r"(?:no|undo) shutdown$|enable$|disabled=no$|switchport mode access$|l2mtu=9\d{3}$")
 """A statement that cannot harm when it is added to a port that is already up and forwarding."""
@@ -46,8 +52,9 @@ def topic_of(change: Change) -> Topic:
     """Return the family of a changed setting."""
     clause = change.setting.clause
     texts = (_NEGATION.sub("", clause.text), *clause.context[:1])
-    if any(_TOPICS[Topic.MULTICAST].match(text) for text in texts):
-        return Topic.MULTICAST
+    for topic in (Topic.MULTICAST, Topic.ACL):
+        if any(_TOPICS[topic].match(text) for text in texts):
+            return topic
     return next((topic for topic, pattern in _TOPICS.items() if pattern.match(texts[0])), Topic.OTHER)
 
 
@@ -57,17 +64,24 @@ def unverified_lines(
     changes: Sequence[Change],
     concerns: Iterable[Concern],
     inventory: Inventory,
+    *,
+    simulated: Collection[Coverage],
 ) -> Iterator[Unverified | Assumption]:
     """Yield the changed lines that may matter and were not evaluated.
 
     A parsed line passes only if its topic is checked by comparing the devices, and that comparison raised no
-    concern. A concern that no line can be blamed for is reported for the file.
+    concern beyond those that were ``simulated``.
+    A concern that no line can be blamed for is reported for the file.
     """
     settings = [change for change in changes if not _is_label(change)]
     blamed: dict[Change, str] = {}
+    covered: dict[Change, Coverage] = {}
     candidates = _Candidates(settings)
     for concern in dict.fromkeys(concerns):
         culprits = candidates.causing(concern)
+        if concern.coverage in simulated:
+            covered |= {change: concern.coverage for change in culprits if _is_covered(change)}
+            continue
         blamed |= {change: concern.reason for change in culprits if change not in blamed}
         if not culprits:
             yield Unverified(file=new.ledger.source, reason=concern.reason)
@@ -79,16 +93,26 @@ def unverified_lines(
         setting = change.setting
         if change in blamed:
             yield change.unverified(blamed[change] if setting.is_used else "")
-        elif _is_idle(setting, idle):
+        elif covered.get(change) is Coverage.CLUSTER:
+            yield change.unverified(CLUSTER_ONLY).out_of_scope()
+        elif change in covered or _is_idle(setting, idle):
             continue
         elif setting.impact is Impact.ROUTING:
             yield change.routed(affects_cluster=inventory.is_routed)
         elif not setting.is_used:
             yield change.unverified()
-        elif topic_of(change) is Topic.OTHER:
+        elif topic_of(change) in {Topic.OTHER, Topic.ACL}:
             is_new_interface = bool(setting.subjects) and new_interfaces.issuperset(setting.subjects)
             if change.kind != "added" or not (is_new_interface or _ENABLES.match(setting.clause.text)):
                 yield change.unverified("a change to this setting is not evaluated")
+
+
+def _is_covered(change: Change) -> bool:
+    """Whether a line that may have caused a simulated difference has no further meaning."""
+    is_known = (
+        topic_of(change) is not Topic.OTHER or _LINK_SETTING.match(change.setting.clause.text) is not None
+    )
+    return change.setting.is_used and is_known
 
 
 def _is_idle(setting: Setting, idle: set[str]) -> bool:
@@ -125,7 +149,11 @@ class _Candidates:
                 change for change in self._changes if re.search(concern.syntax, change.setting.clause.text)
             ]
         searches = (
-            [(concern.topic, subject) for subject in concern.subjects if subject],
+            [
+                (concern.topic, subject)
+                for subject in concern.subjects
+                if subject or concern.topic is Topic.ACL
+            ],
             [(concern.topic, "")] if concern.topic is not Topic.OTHER or not concern.subjects else [],
             [(topic, subject) for topic in Topic for subject in concern.subjects if subject],
             [key for key in self._index if key[0] is concern.topic],

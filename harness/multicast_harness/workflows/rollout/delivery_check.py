@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import json
 import tempfile
-from collections.abc import Generator, Sequence
+from collections.abc import Generator, Mapping, Sequence
 from contextlib import closing
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import permutations
 from pathlib import Path
 
@@ -43,11 +44,15 @@ Pair = tuple[str, str]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DeliveryResult:
-    """The losses per pair in one simulated hour. ``restarted`` is the switch restarted halfway, if any."""
+    """The losses per pair in one simulated hour. ``restarted`` is the switch restarted halfway, if any.
+
+    ``losses`` are those of the first stream, and ``unicast_losses`` those of a mesh's second stream.
+    """
 
     restarted: str = ""
     nodes: tuple[str, ...]
     losses: dict[Pair, Loss]
+    unicast_losses: dict[Pair, Loss] = field(default_factory=dict)
 
     @property
     def pairs(self) -> tuple[Pair, ...]:
@@ -75,8 +80,13 @@ def restarts(draft: Draft) -> tuple[str, ...]:
     return ("", *(switch.name for switch in draft.switches))
 
 
-def one_hour_scenario(draft: Draft, restarted: str = "") -> LoadedVariant:
-    """Return a one-hour scenario in which every node sends to all others. Raises ScenarioError."""
+def one_hour_scenario(
+    draft: Draft, restarted: str = "", traffic: Mapping[str, object] | None = None
+) -> LoadedVariant:
+    """Return a one-hour scenario in which every node sends to all others. Raises ScenarioError.
+
+    ``traffic`` replaces the default entry, which is a multicast stream.
+    """
     steps = f"[{{at: {RESTART_S}s, restart_switch: {restarted}}}]" if restarted else "[]"
     text = f"""\
 scenario: an hour
@@ -85,10 +95,8 @@ speed: 100
 duration: {HOUR_S}s
 {network_text(draft)}
 traffic:
-  {_TRAFFIC}: {{group: 239.192.3.20, rate: 1/s}}
+  {_TRAFFIC}: {json.dumps(traffic or {"group": "239.192.3.20"})}
 timeline: {steps}
-expect:
-  - {{deliver: {_TRAFFIC}, result: all}}
 """
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "hour.scenario.yaml"
@@ -99,16 +107,23 @@ expect:
 def measure_delivery(found: Prediction) -> DeliveryResult:
     """Return the losses in a predicted hour, ignoring those within the recovery time after a restart."""
     history = History(found.records, found.outcome.plan)
-    (stream,) = history.plan.streams
-    return DeliveryResult(nodes=stream.senders, losses=_losses(history, stream))
+    stream, *unicast = history.plan.streams
+    return DeliveryResult(
+        nodes=history.plan.streams[-1].senders,
+        losses=_losses(history, stream),
+        unicast_losses=_losses(history, unicast[0]) if unicast else {},
+    )
 
 
 def explain_losses(found: Prediction) -> dict[Pair, str]:
     """Return the cause of the first loss of each pair. This is much slower than the prediction itself."""
     history = History(found.records, found.outcome.plan)
-    (stream,) = history.plan.streams
-    losses = _losses(history, stream).items()
-    return {pair: explain(history, stream, *pair, loss.at_s).summary for pair, loss in losses}
+    causes: dict[Pair, str] = {}
+    for stream in history.plan.streams:
+        for pair, loss in _losses(history, stream).items():
+            if pair not in causes:
+                causes[pair] = explain(history, stream, *pair, loss.at_s).summary
+    return causes
 
 
 def _losses(history: History, stream: PlanStream) -> dict[Pair, Loss]:

@@ -47,6 +47,7 @@ def test_a_querier_makes_it_better(folders):
     assert done.return_value is ExitCode.PASSED
     assert "over one hour: 2 of 2 host pairs have no loss (today: 0 of 2)\n" in done.stdout
     assert "  better: 2 pairs, such as node-left -> node-right, lost today for " in done.stdout
+    assert "after a restart of any of 2 switches: no difference\n" in done.stdout
     *_, plain, better = done.stdout.partition("\n\n")[0].splitlines()
     assert plain.startswith("  while the change is applied: 1 of 2 nodes loses multicast for up to ")
     assert plain.endswith(": node-right stops receiving from node-left")
@@ -60,7 +61,7 @@ def test_without_it_somebody_loses_and_is_told_why(folders):
     assert done.return_value is ExitCode.FAILED
     assert "  worse: node-left -> node-right, lost for " in done.stdout
     assert "querier" in done.stdout
-    assert "after a restart of any of 2 switches: no difference\n" in done.stdout
+    assert f"  responsible: {new / 'left.cfg'}:10: removed: ip igmp snooping querier\n" in done.stdout
     assert done.stdout.endswith(
         "\nFAILED: more traffic is lost after the change: 2 pairs, such as node-left -> node-right\n"
     )
@@ -98,7 +99,7 @@ def test_a_node_whose_port_leaves_the_vlan_is_worse_off(folders):
         (moved / file.name).write_text(text, encoding="utf-8")
     done = run(new, moved)
     assert done.return_value is ExitCode.FAILED
-    assert "    node-right is no longer in this VLAN\n" in done.stdout
+    assert f"  responsible: {moved / 'right.cfg'}:6: changed: switchport access vlan 45\n" in done.stdout
 
 
 def test_a_folder_without_configurations_is_a_mistake(folders, tmp_path):

@@ -2,12 +2,13 @@
 
 import json
 from pathlib import Path
+from xml.etree import ElementTree as ET
 
 import click
 import pytest
 from click.testing import CliRunner
 from multicast_harness.cli.configs.check_change import command
-from multicast_harness.errors import ExitCode, Problem, ScenarioError
+from multicast_harness.errors import ExitCode, HostError, Problem, ScenarioError
 
 SWITCH = """\
 hostname {0}
@@ -74,18 +75,102 @@ def places(report):
     return [(item["file"], item["line"]) for item in report["unverified"]]
 
 
+def blamed(report):
+    return [(item["file"], item["line"]) for item in report["responsible"]]
+
+
 @pytest.mark.parametrize(
     "addition",
     [
         f"{NODE} shutdown",
         f"{UPLINK} shutdown",
-        f"{NODE} switchport protected",
-        f"{NODE} speed 10",
         f"{NODE} mtu 1400",
         f"{UPLINK} switchport trunk native vlan 40",
+        f"{UPLINK} spanning-tree bpduguard enable",
         "vlan 40\n state suspend",
         "no vlan 40",
         "interface Vlan40\n shutdown",
+        "monitor session 1 destination interface Gi1/0/1",
+    ],
+)
+def test_a_harmful_change_fails_at_its_line(check, addition):
+    text = f"{LEFT}ntp server 192.0.2.1\nvlan 77\n{addition}\n"
+    code, report = check({"left.cfg": text}, options=["--vlan", "40"])
+    assert (code, blamed(report)) == (ExitCode.FAILED, [("new/left.cfg", len(text.splitlines()))])
+
+
+def test_independent_faults_in_two_files_are_both_named(check):
+    new = {
+        "left.cfg": f"{LEFT}vlan 77\n{NODE} shutdown\n",
+        "right.cfg": f"{RIGHT}{UPLINK} shutdown\nvlan 78\n",
+    }
+    _, report = check(new, options=["--vlan", "40"])
+    lines = LEFT.count("\n") + 3, RIGHT.count("\n") + 2
+    assert blamed(report) == [("new/left.cfg", lines[0]), ("new/right.cfg", lines[1])]
+
+
+def test_the_search_for_lines_is_bounded_and_keeps_the_cause(check, monkeypatch):
+    monkeypatch.setattr("multicast_harness.workflows.rollout._gate._MAX_SIMULATIONS", 1)
+    text = LEFT + "".join(f"vlan {number}\n" for number in range(70, 78)) + f"{NODE} shutdown\n"
+    _, report = check({"left.cfg": text})
+    assert len(blamed(report)) > 1
+    assert ("new/left.cfg", text.count("\n")) in blamed(report)
+
+
+@pytest.mark.parametrize(("text", "file"), [(None, "old/right.cfg"), ("", "new/right.cfg")])
+def test_a_switch_without_a_configuration_disconnects_its_hosts(check, text, file):
+    code, report = check({"right.cfg": text})
+    assert (code, blamed(report)) == (ExitCode.FAILED, [(file, 0)])
+
+
+def test_a_switch_file_that_is_no_longer_a_configuration_is_an_error(check):
+    with pytest.raises(click.BadParameter, match=r"new/right\.cfg is no longer a switch configuration"):
+        check({"right.cfg": "% Authorization failed.\n"})
+
+
+def test_an_invalid_cluster_configuration_fails_at_its_line(check):
+    ring = "  interface {\n    mcastaddr: %s\n  }\n  version: 2\n"
+    old, new = (CLUSTER.replace("  version: 2\n", ring % group) for group in ("239.1.1.1", "10.1.1.1"))
+    code, report = check({"corosync.conf": new}, {"corosync.conf": old})
+    assert (code, blamed(report)) == (ExitCode.FAILED, [("new/corosync.conf", 3)])
+
+
+def test_a_node_that_loses_its_address_leaves_the_cluster(check):
+    host = "auto eth0\niface eth0 inet static\n  address %s/24\n"
+    old = {"n1.interfaces": host % "10.40.0.11"}
+    code, report = check({"n1.interfaces": host % "10.40.0.99"}, old)
+    assert (code, blamed(report)) == (ExitCode.FAILED, [("new/n1.interfaces", 3)])
+    code, report = check({"n1.interfaces": old["n1.interfaces"].removeprefix("auto eth0\n")}, old)
+    assert (code, blamed(report)) == (ExitCode.FAILED, [("old/n1.interfaces", 1)])
+
+
+def test_a_native_vlan_that_changes_at_both_ends_passes(check):
+    native = f"{UPLINK} switchport trunk native vlan 10\n"
+    assert check({"left.cfg": LEFT + native, "right.cfg": RIGHT + native})[0] is ExitCode.PASSED
+
+
+def test_a_vlan_may_be_pruned_from_a_link_unless_a_host_needs_its_gateway(check):
+    left = LEFT.replace(" switchport access vlan 10\n", " shutdown\n")
+    pruned = {"right.cfg": RIGHT.replace("10,40", "40")}
+    assert check(pruned, {"left.cfg": left})[0] is ExitCode.PASSED
+    gateway = "interface Vlan10\n ip address 10.10.0.1 255.255.255.0\n"
+    assert check(pruned, {"left.cfg": left + gateway})[0] is ExitCode.FAILED
+
+
+def test_a_neighbour_table_moves_a_cable_but_a_description_does_not(check):
+    table = "Local Intf: Gi1/0/%d\nSystem Name: n1\n"
+    shut = f"{LEFT}{NODE} shutdown\n"
+    old = {"left.lldp": table % 1}
+    assert check({"left.cfg": shut.replace("spare", "n1")}, old)[0] is ExitCode.FAILED
+    assert check({"left.cfg": shut, "left.lldp": table % 9}, old)[0] is not ExitCode.FAILED
+
+
+@pytest.mark.parametrize(
+    "addition",
+    [
+        f"{NODE} switchport protected",
+        f"{NODE} speed 10",
+        f"{NODE} storm-control multicast level pps 500",
         "ip igmp snooping vlan 40 immediate-leave",
         "ipv6 mld snooping",
         "a command from the future",
@@ -127,9 +212,6 @@ def test_a_harmless_change_passes(check, text):
 @pytest.mark.parametrize(
     ("new", "file"),
     [
-        ({"right.cfg": None}, "old/right.cfg"),
-        ({"right.cfg": "% Authorization failed.\n"}, "new/right.cfg"),
-        ({"right.cfg": ""}, "new/right.cfg"),
         ({"corosync.conf": None}, "old/corosync.conf"),
         ({"third.cfg": SWITCH.format("third", "n3", "left")}, "new/third.cfg"),
         ({"deep/notes.txt": "shut the uplink at noon\n"}, "new/deep/notes.txt"),
@@ -156,14 +238,30 @@ def test_an_unchanged_unknown_file_is_an_assumption_that_only_strict_rejects(che
     assert check({}, old={"README": "Our switches.\n"}, options=["--strict"])[0] is ExitCode.UNVERIFIED
 
 
-def test_reordering_an_applied_access_list_is_unverified(check):
+def test_reordering_an_applied_access_list_fails(check):
     template = f"{LEFT}{NODE} ip access-group A in\nip access-list extended A\n {{}}\n {{}}\n"
     entries = ("permit udp any any", "deny ip any any")
     code, report = check(
         {"left.cfg": template.format(*entries[::-1])}, {"left.cfg": template.format(*entries)}
     )
-    assert code is ExitCode.UNVERIFIED
-    assert {item["change"] for item in report["unverified"]} == {"moved"}
+    assert code is ExitCode.FAILED
+    assert {item["text"] for item in report["responsible"]} <= set(entries)
+
+
+@pytest.mark.parametrize(
+    ("port", "entry", "expected"),
+    [
+        (1, "deny igmp any any", ExitCode.FAILED),
+        (1, "deny udp any any eq 5405", ExitCode.FAILED),
+        (1, "deny udp any any eq 69", ExitCode.PASSED),
+        (1, "deny tcp any any eq 21064", ExitCode.UNVERIFIED),
+        (2, "deny udp any any eq 5405", ExitCode.UNVERIFIED),
+    ],
+)
+def test_an_access_list_is_evaluated_only_for_the_traffic_of_nodes(check, port, entry, expected):
+    acl = f"ip access-list extended A\n {entry}\n permit ip any any\n"
+    text = f"{LEFT}{acl}interface GigabitEthernet1/0/{port}\n ip access-group A in\n"
+    assert check({"left.cfg": text})[0] is expected
 
 
 def test_snooping_is_not_approved_next_to_an_unchanged_igmp_filter(check):
@@ -176,7 +274,7 @@ def test_snooping_is_not_approved_next_to_an_unchanged_igmp_filter(check):
 def test_removing_the_native_vlan_from_the_allowed_list_is_not_approved(check):
     trunk = f"{LEFT}{NODE} switchport mode trunk\n switchport trunk native vlan 40\n"
     code, _ = check({"left.cfg": f"{trunk} switchport trunk allowed vlan 10\n"}, {"left.cfg": trunk})
-    assert code is ExitCode.UNVERIFIED
+    assert code is ExitCode.FAILED
 
 
 def test_a_longer_loss_than_before_is_a_regression(check):
@@ -198,7 +296,7 @@ def test_every_changed_vlan_is_compared(check):
     old = {"left.cfg": site(LEFT, range(101, 113)), "right.cfg": site(RIGHT, ())}
     code, report = check({"left.cfg": site(LEFT, ())}, old)
     assert code is ExitCode.FAILED
-    assert [network["vlans"] for network in report["networks"]] == [[number] for number in range(101, 113)]
+    assert [network["vlans"] for network in report["networks"]] == [list(range(101, 113))]
 
 
 def test_a_vlan_with_one_host_does_not_crash(check):
@@ -219,7 +317,10 @@ def test_a_unicast_cluster_needs_no_querier_but_needs_its_vlan(check):
 @pytest.mark.parametrize(
     ("rule", "expected"),
     [
-        ("-A INPUT -p udp -m udp --dport 5407 -j DROP\n", ExitCode.UNVERIFIED),
+        ("-A INPUT -p udp -m udp --dport 5407 -j DROP\n", ExitCode.PASSED),
+        ("-A INPUT -p udp -m udp --sport 5404 -j DROP\n", ExitCode.FAILED),
+        ("-A INPUT -d 10.40.0.11/32 -p udp -j DROP\n", ExitCode.FAILED),
+        ("-A INPUT -p icmp -j DROP\n", ExitCode.UNVERIFIED),
         ("-A INPUT -p tcp -m tcp --dport 5403 -j DROP\n", ExitCode.UNVERIFIED),
         ("-A INPUT -m pkttype --pkt-type multicast -j DROP\n", ExitCode.FAILED),
         ("-A INPUT -p tcp -m tcp --dport 23 -j DROP\n", ExitCode.PASSED),
@@ -231,11 +332,67 @@ def test_firewall_rules(check, rule, expected):
     assert code is expected
 
 
-def test_cluster_settings_are_unverified(check):
-    code, report = check(
-        {"corosync.conf": CLUSTER.replace("  version: 2\n", "  version: 2\n  netmtu: 8982\n")}
-    )
+def with_totem(setting):
+    return {"corosync.conf": CLUSTER.replace("  version: 2\n", f"  version: 2\n  {setting}\n")}
+
+
+def test_other_cluster_settings_are_unverified(check):
+    code, report = check(with_totem("rrp_mode: passive"))
     assert (code, places(report)) == (ExitCode.UNVERIFIED, [("new/corosync.conf", 3)])
+
+
+@pytest.mark.parametrize(("blocked", "expected"), [(5605, ExitCode.FAILED), (5705, ExitCode.PASSED)])
+def test_a_new_cluster_port_is_checked_against_the_firewalls(check, blocked, expected):
+    old = {"n1.iptables": FIREWALL.format(f"-A INPUT -p udp -m udp --dport {blocked} -j DROP\n")}
+    before, after = (with_totem(f"interface {{\n    mcastport: {port}\n  }}") for port in (5405, 5605))
+    assert check(after, old | before)[0] is expected
+
+
+@pytest.mark.parametrize(("token", "expected"), [(5000, ExitCode.PASSED), (500, ExitCode.UNVERIFIED)])
+def test_only_a_longer_token_timeout_passes(check, token, expected):
+    assert check(with_totem(f"token: {token}"))[0] is expected
+
+
+def test_a_move_from_unicast_to_multicast_needs_a_querier(check):
+    old = {"corosync.conf": CLUSTER.replace("udp", "udpu")}
+    assert check({"corosync.conf": CLUSTER}, old)[0] is ExitCode.PASSED
+    code, report = check({"corosync.conf": CLUSTER}, old | {"left.cfg": LEFT.replace(QUERIER, "")})
+    assert (code, blamed(report)) == (ExitCode.FAILED, [("new/corosync.conf", 4)])
+
+
+def test_a_querier_in_another_vlan_breaks_a_cluster_on_vlan_aware_bridges(check):
+    host = (
+        "auto vmbr0\niface vmbr0 inet manual\n  bridge-ports eno1\n  bridge-vlan-aware yes\n"
+        "  bridge-vids 2-4094\nauto vmbr0.40\niface vmbr0.40 inet static\n  address 10.40.0.1%d/24\n"
+    )
+    trunk = f"no ip igmp snooping vlan 40\n{NODE} switchport mode trunk\n"
+    left = LEFT.replace(QUERIER, "") + trunk
+    old = {"left.cfg": left, "right.cfg": RIGHT + trunk, "n1.interfaces": host % 1, "n2.interfaces": host % 2}
+    querier = f"{left}ip igmp snooping vlan 10 querier address 10.10.0.2\nip igmp snooping vlan 10 querier\n"
+    code, report = check({"left.cfg": querier}, old, ["--vlan", "40"])
+    assert (code, report["networks"][0]["cluster"]) == (ExitCode.FAILED, True)
+    assert report["responsible"][0]["text"].startswith("ip igmp snooping vlan 10 querier")
+
+
+def test_reports_keep_input_text_as_text(check):
+    hostile = "<img src=x> ``` @team [a](b)"
+    options = ["--markdown", "r.md", "--junit", "r.xml", "--html", "r.html"]
+    code, _ = check({"left.cfg": f"{LEFT}frobnicate {hostile}\n{NODE} shutdown\n"}, options=options)
+    assert code is ExitCode.FAILED
+    markdown = Path("r.md").read_text(encoding="utf-8")
+    assert f"\n    new/left.cfg:{LEFT.count(chr(10)) + 3}: added: shutdown\n" in markdown
+    assert {line[:4] for line in markdown.splitlines() if "@team" in line} == {"    "}
+    failures = [failure.text for failure in ET.parse("r.xml").iter("failure")]
+    assert [text for text in failures if hostile in text]
+    assert [text for text in failures if "added: shutdown" in text]
+    page = Path("r.html").read_text(encoding="utf-8")
+    assert "&lt;img src=x&gt;" in page
+    assert "<img" not in page
+
+
+def test_a_report_does_not_replace_an_input(check):
+    with pytest.raises(HostError, match="is an input of this command"):
+        check({}, options=["--markdown", "new/left.cfg"])
 
 
 def test_accepted_lines_pass_and_stay_visible(check):

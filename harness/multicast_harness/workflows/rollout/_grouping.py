@@ -1,0 +1,287 @@
+"""Reduces a network to the switches and hosts that behave differently, before or after a change.
+
+Two switches are equivalent in a VLAN if they, their links and their hosts' ports have the same settings on
+both sides of the change, and if they reach the rest of the network through equivalent switches. Two of each
+kind are kept, so that traffic between equivalent devices is simulated too.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Hashable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, fields
+from functools import cached_property
+
+from multicast_harness.ingest.configs.base._switchports import forwards_vlan, switchports
+from multicast_harness.ingest.configs.base.model import Device, Port, State
+from multicast_harness.ingest.draft.model import DraftLink
+from multicast_harness.workflows.rollout._switch_differences import multicast_settings
+
+_KEPT = 2
+_NOT_COMPARED = frozenset(
+    {"name", "description", "lines", "members", "lag", "vlan", "native", "allowed", "settings", "mlag"}
+)
+_ADDRESSES = ("querier.address", "interface.address")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Host:
+    """A host on a switch port, directly or behind a ``bridge``. ``traits`` are its own settings.
+
+    A host that ``is_unique`` is never represented by another one.
+    """
+
+    name: str
+    switch: str
+    port: str
+    bridge: str = ""
+    traits: tuple[Hashable, Hashable] = (None, None)
+    is_unique: bool = False
+    uses_multicast: bool = True
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Sample:
+    """The part of a VLAN that is simulated. VLANs with equal ``shape`` behave alike."""
+
+    switches: frozenset[str]
+    hosts: tuple[Host, ...]
+    host_count: int
+    shape: Hashable
+    is_changed: bool
+
+
+class _Switch:
+    """The settings of one version of a switch, as values that do not depend on names or VLAN numbers."""
+
+    def __init__(self, device: Device) -> None:
+        self._device = device
+        self._ports = switchports(device)
+        self._port_settings: dict[str, str] = {}
+        self._multicast: dict[int, dict[str, object]] = {}
+
+    def multicast(self, vlan: int) -> dict[str, object]:
+        if vlan not in self._multicast:
+            self._multicast[vlan] = multicast_settings(self._device, vlan)
+        return self._multicast[vlan]
+
+    def querier_address(self, vlan: int) -> tuple[int, ...] | None:
+        """Return the address that takes part in the querier election, or None if there is no querier."""
+        settings = self.multicast(vlan)
+        is_on = State.ENABLED in {settings["querier.global"], settings["querier.state"]}
+        if not (is_on or settings.get("interface.pim") or settings.get("interface.runs_igmp")):
+            return None
+        address = next((str(settings[key]) for key in _ADDRESSES if key in settings), "")
+        return tuple(int(part) for part in address.partition("/")[0].split(".") if part.isdecimal())
+
+    def vlan(self, vlan: int) -> Hashable:
+        device, declared = self._device, self._device.vlans.get(vlan)
+        multicast = (
+            (key, str(value)[:1].isdigit() if key in _ADDRESSES else repr(value))
+            for key, value in self.multicast(vlan).items()
+        )
+        state = declared and (declared.is_down, declared.mtu, declared.private, declared.primary)
+        return self._general, device.has_vlan(vlan), state, frozenset(multicast)
+
+    def port(self, name: str, vlan: int) -> Hashable:
+        port = self._ports.get(name)
+        if port is None:
+            return None
+        group = self._ports.get(port.lag, port)
+        if name not in self._port_settings:
+            members = (self._ports[member] for member in group.members if member in self._ports)
+            self._port_settings[name] = repr((_settings(port), _settings(group), *map(_settings, members)))
+        membership = (
+            group.vlan == vlan,
+            group.native == vlan,
+            group.native is None,
+            forwards_vlan(group, vlan),
+        )
+        return self._port_settings[name], membership
+
+    def forwards(self, name: str, vlan: int) -> bool:
+        return self._device.has_vlan(vlan) is not False and forwards_vlan(self._ports[name], vlan)
+
+    def native(self, name: str) -> int | None:
+        return self._ports[name].native
+
+    def tagging(self, name: str) -> Hashable:
+        port = self._ports.get(name)
+        return port and (port.native, port.allowed)
+
+    @cached_property
+    def all_vlans(self) -> Hashable:
+        """The settings of the VLANs in which the switch is a querier."""
+        vlans = {*self._device.vlans, *self._device.named}
+        return frozenset((n, self.vlan(n)) for n in vlans if self.querier_address(n) is not None)
+
+    @cached_property
+    def _general(self) -> str:
+        device = self._device
+        return repr((device.platform, device.release, device.mtu, device.mlag_domain, device.acls))
+
+
+def _settings(port: Port) -> tuple[object, ...]:
+    own = (getattr(port, field.name) for field in fields(port) if field.name not in _NOT_COMPARED)
+    options = sorted((key, value) for key, value in port.settings.items() if key != "name")
+    return *own, options, port.mlag is None
+
+
+class Grouping:
+    """Samples the VLANs of a network. ``shares_queriers`` is true if a bridge couples the VLANs."""
+
+    def __init__(
+        self,
+        today: Mapping[str, Device],
+        planned: Mapping[str, Device],
+        links: Iterable[DraftLink],
+        *,
+        shares_queriers: bool,
+    ) -> None:
+        self._shares_queriers = shares_queriers
+        self._switches: dict[str, tuple[_Switch, _Switch]] = {}
+        for name, device in today.items():
+            old = _Switch(device)
+            self._switches[name] = old, old if planned[name] == device else _Switch(planned[name])
+        self._has_acls = any(device.acls for device in (*today.values(), *planned.values()))
+        self._links: dict[str, list[tuple[str, str, str]]] = {name: [] for name in today}
+        for link in links:
+            (here, there), (port, far_port) = link.between, link.ports
+            if here in today and there in today:
+                self._links[here].append((port, there, far_port))
+                self._links[there].append((far_port, here, port))
+        self._paired = {name for name, device in today.items() if device.mlag_domain}
+        self._numbers: dict[Hashable, int] = {}
+
+    def sample(self, vlan: int, hosts: Sequence[Host]) -> Sample:
+        """Return the switches and hosts that represent a VLAN."""
+        changed: set[str] = set()
+
+        def kind(switch: str, old: Hashable, new: Hashable) -> int:
+            if old != new:
+                changed.add(switch)
+            return self._number((old, new))
+
+        def port_kind(switch: str, port: str, traits: Sequence[Hashable] = (None, None)) -> int:
+            sides = zip(self._switches[switch], traits, strict=True)
+            return kind(switch, *((*self._port(side, port, vlan), own) for side, own in sides))
+
+        ranks = self._querier_ranks(vlan)
+        own = {
+            name: kind(name, *((self._switch(side, vlan), ranks[name][n]) for n, side in enumerate(sides)))
+            for name, sides in self._switches.items()
+        }
+        changed.update(
+            name for name, (old, new) in self._switches.items() if old.multicast(vlan) != new.multicast(vlan)
+        )
+        attached: dict[str, dict[Hashable, list[Host]]] = {name: {} for name in self._switches}
+        for host in (host for host in hosts if host.switch in attached):
+            key = (
+                port_kind(host.switch, host.port, host.traits),
+                host.is_unique and host.name,
+                host.uses_multicast,
+            )
+            attached[host.switch].setdefault(key, []).append(host)
+        kinds = {}
+        for name, links in self._links.items():
+            ends = {
+                (port_kind(name, port), own[far], port_kind(far, far_port)) for port, far, far_port in links
+            }
+            kinds[name] = self._number((own[name], frozenset(ends), frozenset(attached[name])))
+        places = self._places(kinds, changed)
+        queriers = {name for name in own if ranks[name] != (None, None)}
+        if self._shares_queriers:
+            queriers |= {
+                name for name, (old, new) in self._switches.items() if old.all_vlans or new.all_vlans
+            }
+        counts: Counter[int] = Counter()
+        chosen: dict[str, None] = {}
+        for name in sorted(places, key=lambda name: -sum(map(len, attached[name].values()))):
+            counts[places[name]] += 1
+            if counts[places[name]] <= _KEPT and (attached[name] or name in queriers):
+                chosen[name] = None
+        kept = self._connected(chosen.keys() | self._paired, kinds)
+        sampled = {name: {key: alike[:_KEPT] for key, alike in attached[name].items()} for name in chosen}
+        shape = Counter(
+            (places[name], frozenset((key, len(alike)) for key, alike in sampled.get(name, {}).items()))
+            for name in kept
+        )
+        selected = {host for groups in sampled.values() for alike in groups.values() for host in alike}
+        return Sample(
+            switches=frozenset(kept),
+            hosts=tuple(host for host in hosts if host in selected or host.switch not in attached),
+            host_count=len({host.name for host in hosts}),
+            # An access list may name the subnet of one VLAN.
+            shape=(frozenset(shape.items()), self._has_acls and vlan),
+            is_changed=not changed.isdisjoint(kept),
+        )
+
+    def forwards(self, switch: str, port: str, vlan: int) -> bool:
+        """Whether a port is a member of an existing VLAN before the change."""
+        return self._switches[switch][0].forwards(port, vlan)
+
+    def is_untagged(self, switch: str, port: str, vlan: int) -> bool:
+        """Whether a trunk carries a VLAN without tags before the change."""
+        return self._switches[switch][0].native(port) == vlan
+
+    def _number(self, value: Hashable) -> int:
+        return self._numbers.setdefault(value, len(self._numbers))
+
+    def _switch(self, side: _Switch, vlan: int) -> Hashable:
+        return side.vlan(vlan), self._shares_queriers and side.all_vlans
+
+    def _port(self, side: _Switch, port: str, vlan: int) -> tuple[Hashable, Hashable]:
+        return side.port(port, vlan), self._shares_queriers and side.tagging(port)
+
+    def _querier_ranks(self, vlan: int) -> dict[str, tuple[int | None, ...]]:
+        """Return each switch's rank in the querier election on both sides. All later ranks are equal."""
+        addresses = {
+            name: [side.querier_address(vlan) for side in sides] for name, sides in self._switches.items()
+        }
+        lowest = [
+            sorted({address for pair in addresses.values() if (address := pair[n]) is not None})[:_KEPT]
+            for n in (0, 1)
+        ]
+        return {
+            name: tuple(
+                None if address is None else first.index(address) if address in first else _KEPT
+                for address, first in zip(pair, lowest, strict=True)
+            )
+            for name, pair in addresses.items()
+        }
+
+    def _places(self, kinds: Mapping[str, int], changed: set[str]) -> dict[str, int]:
+        """Number the switches by the kinds on their path from the best-connected switch."""
+        places: dict[str, int] = {}
+        for root in sorted(kinds, key=lambda name: -len(self._links[name])):
+            if root in places:
+                continue
+            places[root] = self._number(("root", root))
+            queue = deque([root])
+            while queue:
+                here = queue.popleft()
+                for _, there, _ in self._links[here]:
+                    if there not in places:
+                        repeats = kinds[there] == kinds[here] and there not in changed and here != root
+                        places[there] = (
+                            places[here] if repeats else self._number((places[here], kinds[there]))
+                        )
+                        queue.append(there)
+        return places
+
+    def _connected(self, needed: set[str], kinds: Mapping[str, int]) -> set[str]:
+        """Return the needed switches and those between them, without dead ends and parallel equivalents."""
+        neighbours = {name: {there for _, there, _ in links} for name, links in self._links.items()}
+        while True:
+            seen = Counter((kinds[name], frozenset(neighbours[name])) for name in needed & neighbours.keys())
+            dropped = []
+            for name in (name for name in neighbours if name not in needed):
+                twins = kinds[name], frozenset(neighbours[name])
+                seen[twins] += 1
+                if len(neighbours[name]) <= 1 or seen[twins] > _KEPT:
+                    dropped.append(name)
+            if not dropped:
+                return set(neighbours)
+            for name in dropped:
+                for other in neighbours.pop(name) & neighbours.keys():
+                    neighbours[other].discard(name)

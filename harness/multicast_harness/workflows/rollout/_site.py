@@ -1,0 +1,207 @@
+"""All devices on one side of a change, and what the change means for them beyond their parsed settings."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from multicast_harness.ingest.configs.base.model import Device, Port, Vlan
+from multicast_harness.ingest.configs.read import Configuration
+from multicast_harness.ingest.draft._redaction import redact_draft
+from multicast_harness.ingest.draft._repair import fit_to_scenario
+from multicast_harness.ingest.draft._site import named_switches
+from multicast_harness.ingest.draft.cabling import discover_links
+from multicast_harness.ingest.draft.evidence import Evidence, Neighbour
+from multicast_harness.ingest.draft.model import Draft, DraftNode
+from multicast_harness.ingest.draft.network import draft
+from multicast_harness.scenario.cluster_config.model import ClusterConfig
+from multicast_harness.workflows.rollout._pairing import DevicePair
+from multicast_harness.workflows.rollout._snapshot import InputFile
+
+_BPDU_GUARD = re.compile(
+    r"spanning-tree (?:\S+ )?(?:bpdu-?guard(?: enable)?|bpdu-protection)$|bpdu-guard=yes$"
+    r"|\S+(?: layer2-control)? bpdu-block interface "
+)
+_SILENCES_BPDUS = re.compile(
+    r"bpdu-?filter|^(?:no|undo) (?:spanning-tree(?: vlan.*)?$|stp)|spanning-tree (?:mode none|disable)"
+    r"|stp disable|protocol-mode=none|protocols \w*stp .*disable"
+)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Site:
+    """The configurations before or after a change.
+
+    ``outages`` explains why ports or VLANs were taken out of service, by switch and VLAN (None for all).
+    """
+
+    switches: Mapping[str, Configuration]
+    hosts: Sequence[Configuration]
+    cluster: ClusterConfig | None
+    cluster_text: str
+    evidence: Evidence
+    outages: Mapping[tuple[str, int | None], str] = field(default_factory=dict)
+
+    @property
+    def devices(self) -> dict[str, Device]:
+        """The parsed switches by name."""
+        return {name: found.device for name, found in self.switches.items()}
+
+    def with_filters_of(self, other: Site) -> Site:
+        """Return this site with the access lists and IGMP filters of another one."""
+        switches = {
+            name: replace(found, device=_with_filters(found.device, other.switches[name].device))
+            for name, found in self.switches.items()
+        }
+        return replace(self, switches=switches)
+
+    def draft(self, vlan: int | None, cabled: Draft | None = None, hosts: Sequence[DraftNode] = ()) -> Draft:
+        """Draft the cluster's network with the cabling of an earlier draft, and with further hosts."""
+        devices = [*self.switches.values(), *self.hosts]
+        cabling = None if cabled is None else cabled.cabling
+        found = draft(
+            devices, self.cluster, self.cluster_text, vlan, self.evidence, cabling=cabling, hosts=hosts
+        )
+        return fit_to_scenario(redact_draft(found, devices), devices)
+
+
+def _with_filters(device: Device, source: Device) -> Device:
+    def port(own: Port) -> Port:
+        other = source.ports.get(own.name) or source.lags.get(own.name) or Port(name=own.name)
+        return replace(own, acl_in=other.acl_in, acl_out=other.acl_out, refused_groups=other.refused_groups)
+
+    if device is source:
+        return device
+    acl_of = {name: routed.acl_in for name, routed in source.routed.items()}
+    return replace(
+        device,
+        acls=source.acls,
+        ports={name: port(own) for name, own in device.ports.items()},
+        lags={name: port(own) for name, own in device.lags.items()},
+        routed={name: replace(own, acl_in=acl_of.get(name, "")) for name, own in device.routed.items()},
+    )
+
+
+def switch_pairs(devices: Iterable[DevicePair]) -> dict[str, DevicePair]:
+    """Return both versions of each switch, under its name before the change."""
+    switches = [pair for pair in devices if pair.old.platform.profile]
+    return dict(zip(named_switches(pair.old for pair in switches), switches, strict=True))
+
+
+def current_site(devices: Sequence[DevicePair], old: Sequence[InputFile], new: Sequence[InputFile]) -> Site:
+    """Return the site before the change. A new neighbour table also applies to the ports that have none."""
+    cluster, text = _cluster(old)
+    return Site(
+        switches={name: pair.old for name, pair in switch_pairs(devices).items()},
+        hosts=[pair.old for pair in devices if not pair.old.platform.profile],
+        cluster=cluster,
+        cluster_text=text,
+        evidence=_evidence(old, new),
+    )
+
+
+def planned_site(
+    devices: Sequence[DevicePair],
+    old: Sequence[InputFile],
+    new: Sequence[InputFile],
+    links: Iterable[tuple[tuple[str, str], ...]],
+) -> Site:
+    """Return the site after the change. ``links`` has the switch and port at both ends of each link."""
+    pairs = switch_pairs(devices)
+    disabled: dict[str, set[str]] = {name: set() for name in pairs}
+    outages: dict[tuple[str, int | None], str] = {}
+    for ends in links:
+        for (switch, port), (other, _) in (ends, ends[::-1]):
+            if switch in pairs and other in pairs and _trips_bpdu_guard(pairs[switch], port, pairs[other]):
+                disabled[switch].add(port)
+                outages[switch, None] = f"BPDU guard disables {port} on {switch} when {other} sends a BPDU"
+    for name, pair in pairs.items():
+        outages |= {(name, vlan): f"VLAN {vlan} no longer exists on {name}" for vlan in _deleted_vlans(pair)}
+        if pair.is_removed:
+            disabled[name] = {*pair.old.device.ports, *pair.old.device.lags}
+            outages[name, None] = (
+                f"{name} has no configuration after the change, because its file is missing or empty"
+            )
+    cluster, text = _cluster((*old, *new)) if _cluster(old)[0] else (None, "")
+    evidence = _evidence(new, old)
+    switches = {name: _with_old_ports(name, pair, disabled[name]) for name, pair in pairs.items()}
+    return Site(
+        switches=_without_moved_neighbours(switches, old, evidence),
+        hosts=[pair.new for pair in devices if not pair.old.platform.profile],
+        cluster=cluster,
+        cluster_text=text,
+        evidence=evidence,
+        outages=outages,
+    )
+
+
+def _cluster(files: Sequence[InputFile]) -> tuple[ClusterConfig | None, str]:
+    return next(((file.cluster, file.cluster_text) for file in reversed(files) if file.cluster), (None, ""))
+
+
+def _evidence(files: Sequence[InputFile], others: Sequence[InputFile]) -> Evidence:
+    """Return the evidence of some files, with the neighbours in other files that it does not contradict."""
+    own = [seen for file in files for seen in file.evidence.neighbours]
+
+    def keys(seen: Neighbour) -> set[tuple[str, ...]]:
+        owner = seen.host or re.split(r"[/\\]", seen.source)[-1]
+        return {("port", owner, seen.port), ("neighbour", seen.name, seen.far_port or owner)}
+
+    known = {key for seen in own for key in keys(seen)}
+    more = (seen for file in others for seen in file.evidence.neighbours if known.isdisjoint(keys(seen)))
+    return Evidence(
+        neighbours=[*own, *more], rules=[table for file in files for table in file.evidence.rules]
+    )
+
+
+def _without_moved_neighbours(
+    switches: dict[str, Configuration], old: Sequence[InputFile], evidence: Evidence
+) -> dict[str, Configuration]:
+    """Clear the descriptions of the ports whose neighbour is elsewhere according to a new table."""
+    current = {(seen.host, seen.port, seen.name) for seen in evidence.neighbours}
+    earlier = (seen for file in old for seen in file.evidence.neighbours)
+    moved = [seen for seen in earlier if (seen.host, seen.port, seen.name) not in current]
+    for cable in discover_links({name: found.device for name, found in switches.items()}, moved, {}).cables:
+        found, port = switches[cable.here.name], cable.here.port
+        if port is not None and port.name in found.device.ports:
+            ports = found.device.ports | {port.name: replace(port, description="")}
+            switches[cable.here.name] = replace(found, device=replace(found.device, ports=ports))
+    return switches
+
+
+def _trips_bpdu_guard(pair: DevicePair, port: str, neighbour: DevicePair) -> bool:
+    """Whether a change enables BPDU guard on a link to a switch that runs a spanning tree."""
+    known = pair.new.device.ports.get(port)
+    names = {port, known.lag if known else port}
+    if not any(
+        change.kind == "added"
+        and _BPDU_GUARD.match(change.setting.clause.text)
+        and not names.isdisjoint((*change.setting.subjects, *change.setting.clause.text.split()))
+        for change in pair.changes
+    ):
+        return False
+    ledger = neighbour.new.ledger
+    texts = (clause.text for line, _, _ in ledger for clause in ledger.clauses(line))
+    return not any(map(_SILENCES_BPDUS.search, texts))
+
+
+def _deleted_vlans(pair: DevicePair) -> list[int]:
+    """Return the VLANs that are no longer declared, if the new configuration alone does not decide that."""
+    return [vlan for vlan in pair.old.device.vlans if pair.new.device.has_vlan(vlan) is None]
+
+
+def _with_old_ports(name: str, pair: DevicePair, disabled: Collection[str]) -> Configuration:
+    """Return the new version of a switch under its old name.
+
+    A port that is no longer configured has its default settings, and such a LAG or VLAN is down.
+    """
+    if pair.old is pair.new and not disabled:
+        return pair.new
+    old, new = pair.old.device, pair.new.device
+    ports = {key: Port(name=key) for key in old.ports if key not in new.routed} | new.ports
+    lags = {key: Port(name=key, is_down=True) for key in old.lags if key not in new.routed} | new.lags
+    for group in (ports, lags):
+        group |= {key: replace(group[key], is_down=True) for key in disabled if key in group}
+    vlans = new.vlans | {vlan: Vlan(number=vlan, is_down=True) for vlan in _deleted_vlans(pair)}
+    return replace(pair.new, device=replace(new, host=old.host or name, ports=ports, lags=lags, vlans=vlans))
