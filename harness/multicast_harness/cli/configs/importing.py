@@ -37,6 +37,7 @@ from multicast_harness.ingest.draft.updates import (
     _ports_in,
     _recorded,
     _update,
+    _without_linked,
     missing_entries,
     vlans_in,
 )
@@ -253,7 +254,7 @@ def _reimport(found: ParsedInputs, drafted: Draft, before: str, output: Path) ->
         )
         raise _unchanged_error(output, reason, problems)
     notes = list(update.changes)
-    if lines := list(missing_entries(before, drafted)):
+    if lines := list(missing_entries(before, _without_linked(drafted, update.text))):
         notes += [f"the following entries are new; add them to {output} manually:", *lines]
     for difference in update.differences:
         click.echo(f"warning: {difference}", err=True)

@@ -12,7 +12,7 @@ Plain bridge without tags     A bridge without VLANs.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from multicast_harness.ingest.configs.base.model import Bridge, Feature, Port, State
@@ -24,6 +24,8 @@ from multicast_harness.ingest.draft._switch_entries import vlan_keys
 from multicast_harness.ingest.draft.bridges import _bridge_name, _settings
 from multicast_harness.ingest.draft.model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
+from multicast_harness.ingest.draft.static_ports import restrict_to_devices
+from multicast_harness.ingest.draft.uplinks import _sibling_bridges
 
 _Entry = dict[str, ScenarioValue]
 VLAN_QUERIER_KEYS = {"interval": "query_interval", "version": "igmp_version"} | {
@@ -48,11 +50,27 @@ class HostBridge:
     switch: DraftSwitch
     link: DraftLink | None
     uplink: Port | None = None
+    interface: str = ""
+    """The name of the bridge on its host."""
 
     @property
     def ends(self) -> tuple[tuple[str, str], ...]:
         """The switch ports that the bridge is connected to."""
         return self.switch.ends if self.link is None else self.link.ends[:1]
+
+    def with_firewall(self, rules: Mapping[str, str], *, has_node: bool = True) -> HostBridge:
+        """Return the bridge with the rules whose FORWARD chain filters its guests' packets."""
+        if not rules or self.switch.settings["profile"] == "ovs":
+            return self
+        firewall: _Entry = {
+            **({"host": self.node.name} if has_node else {}),
+            "interface": self.interface,
+            **rules,
+        }
+        if self.uplink is None and "vlans" in self.switch.settings:
+            firewall["filter_tagged"] = True  # the VLAN device below the bridge has removed the tag
+        settings = {**self.switch.settings, "forward_firewall": firewall}
+        return replace(self, switch=replace(self.switch, settings=settings))
 
     def with_vlans(self, vlans: Iterable[int]) -> DraftSwitch:
         """Return the bridge with further VLANs if it forwards tagged frames."""
@@ -64,10 +82,13 @@ class HostBridge:
         return replace(self.switch, settings={**self.switch.settings, "vlans": listed})
 
 
-def host_bridge(node: DraftNode, path: HostPath, *, is_on_trunk: bool = False) -> HostBridge | None:
+def host_bridge(
+    node: DraftNode, path: HostPath, *, is_on_trunk: bool = False, untagged_vlan_id: int = DEFAULT_VLAN
+) -> HostBridge | None:
     """Move a node behind its bridge, or return None if the node has no bridge that can affect it.
 
     ``node`` is attached to its switch. ``is_on_trunk`` specifies whether its port there is a trunk.
+    ``untagged_vlan_id`` is the VLAN that stands for the untagged frames of a plain bridge.
     """
     bridge = path.way.bridge
     if bridge is None or (bridge.kind == OVS and bridge.snooping.is_on is False):
@@ -75,8 +96,33 @@ def host_bridge(node: DraftNode, path: HostPath, *, is_on_trunk: bool = False) -
     has_vlans = node.vlan is not None and has_vlan_filter(path, bridge)
     is_plain = node.vlan is not None and is_transparent(path, bridge) and (node.tagged or is_on_trunk)
     if has_vlans or is_plain:
-        return _with_tags(node, path, bridge)
+        return _with_tags(node, path, bridge, untagged_vlan_id)
     return _inside_one_vlan(node, path, bridge)
+
+
+def sibling_bridges(node: DraftNode, path: HostPath) -> Iterator[HostBridge]:
+    """Yield the other Linux bridges on a node's uplink, such as vmbr10 on bond0.10. Only guests use them.
+
+    ``node`` is attached to its switch. A VLAN that a VLAN device takes is left out of a bridge on the whole
+    uplink, so the bridges of a host never share a VLAN.
+    """
+    if node.vlan is None or not all(port for _, port in node.ends):
+        return
+    if path.way.bridge is not None and path.way.bridge.kind == OVS:
+        return
+    is_tagged_at_uplink = bool(path.tags(path.layers[-2:-1]))
+    for way in _sibling_bridges(path.way):
+        other = HostPath(way)
+        if (
+            way.bridge is None
+            or way.bridge.kind == OVS
+            or not (is_tagged_at_uplink or other.tags(other.layers))
+        ):
+            continue
+        guest = replace(node, vlan=way.vlan or DEFAULT_VLAN, tagged=way.vlan is not None)
+        if (found := host_bridge(guest, other, is_on_trunk=True)) is not None:
+            settings = restrict_to_devices(found.switch.settings, (_uplink_name(other, way.bridge),))
+            yield replace(found, switch=replace(found.switch, settings=settings))
 
 
 def has_vlan_filter(path: HostPath, bridge: Bridge) -> bool:
@@ -109,10 +155,14 @@ def _inside_one_vlan(node: DraftNode, path: HostPath, bridge: Bridge) -> HostBri
     return _connect(node, moved, path, settings, far_vlan=node.vlan)
 
 
-def _with_tags(node: DraftNode, path: HostPath, bridge: Bridge) -> HostBridge:
+def _with_tags(node: DraftNode, path: HostPath, bridge: Bridge, untagged_vlan_id: int) -> HostBridge:
     """Return a bridge that forwards tagged frames."""
-    uplink = _uplink_port(path, bridge)
-    pvid = bridge.settings.get("pvid", bridge.settings.get("default_pvid")) if bridge.vlan_aware else None
+    uplink = _uplink_port(path, bridge, untagged_vlan_id)
+    pvid = (
+        bridge.settings.get("pvid", bridge.settings.get("default_pvid"))
+        if bridge.vlan_aware
+        else uplink.native
+    )
     own_vlan = node.vlan if node.tagged else pvid if isinstance(pvid, int) and pvid else DEFAULT_VLAN
     vlans: _Entry = {str(own_vlan): {}}
     if snoops_per_vlan(bridge):
@@ -121,7 +171,7 @@ def _with_tags(node: DraftNode, path: HostPath, bridge: Bridge) -> HostBridge:
         vlans |= _per_vlan_settings(path, bridge)
     else:
         settings = _multicast_settings(node, path, bridge, uplink.name)
-    is_filtered = bridge.vlan_aware or uplink.allowed != "all"
+    is_filtered = bridge.vlan_aware or uplink.allowed != "all" or uplink.native != DEFAULT_VLAN
     port = vlan_keys(uplink) if is_filtered else {}
     settings |= {} if is_filtered else {"vlan_aware": False}
     settings |= {"vlan_snooping": snoops_per_vlan(bridge), "vlans": vlans}
@@ -135,7 +185,7 @@ def _uplink_name(path: HostPath, bridge: Bridge) -> str:
     return next(iter(below), "") or path.way.port or "uplink"
 
 
-def _uplink_port(path: HostPath, bridge: Bridge) -> Port:
+def _uplink_port(path: HostPath, bridge: Bridge, untagged_vlan_id: int) -> Port:
     """Return the VLANs that the bridge receives on its uplink.
 
     A VLAN device on the uplink, such as bond0.20 beside vmbr0, takes its frames before the bridge does.
@@ -143,7 +193,7 @@ def _uplink_port(path: HostPath, bridge: Bridge) -> Port:
     name = _uplink_name(path, bridge)
     written = path.device.lags.get(name) or path.device.ports.get(name) or Port(name=name)
     if not bridge.vlan_aware:
-        port = Port(name=name, mode="trunk", native=DEFAULT_VLAN, allowed="all")
+        port = Port(name=name, mode="trunk", native=untagged_vlan_id, allowed="all")
     elif written.mode == "trunk":
         port = Port(name=name, mode="trunk", native=written.native or None, allowed=written.allowed or "none")
     elif default_pvid := written.vlan or bridge.settings.get("default_pvid", DEFAULT_VLAN):
@@ -223,4 +273,5 @@ def _connect(
             name=name, title=path.way.host.platform.title, settings=settings, bond=bond, why=node.why
         ),
         link=link,
+        interface=bridge.name,
     )

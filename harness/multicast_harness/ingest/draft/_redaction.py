@@ -10,7 +10,7 @@ from multicast_harness._secrets import HIDDEN, redact, redact_lines
 from multicast_harness.assumptions import Assumption
 from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.read import Configuration
-from multicast_harness.ingest.draft.model import Draft
+from multicast_harness.ingest.draft.model import Draft, DraftSwitch
 
 _CABLING_WORD = re.compile(
     r"(?:eth|eno|enp|ens|em|bond|vmbr|nic|lan|ilo|port|po|ae|ge|xe|gi|te)-?\d[\d/.fsp]{0,9}|\d{1,2}|[-=<>#*|/]+"
@@ -125,7 +125,10 @@ def redact_draft(draft: Draft, configurations: Sequence[Configuration]) -> Draft
     return replace(
         draft,
         why_vlan=without_vlan_description(draft.why_vlan),
-        switches=tuple(replace(switch, why=comment(switch.why)) for switch in draft.switches),
+        switches=tuple(
+            replace(_without_forward_log_prefixes(switch), why=comment(switch.why))
+            for switch in draft.switches
+        ),
         nodes=tuple(
             replace(node, why=comment(node.why), firewall=_without_log_prefixes(node.firewall))
             for node in draft.nodes
@@ -137,6 +140,14 @@ def redact_draft(draft: Draft, configurations: Sequence[Configuration]) -> Draft
 
 def _without_log_prefixes(firewall: Mapping[str, str]) -> dict[str, str]:
     return {tool: _LOG_PREFIX.sub(r'\1 "hidden"', rules) for tool, rules in firewall.items()}
+
+
+def _without_forward_log_prefixes(switch: DraftSwitch) -> DraftSwitch:
+    firewall = switch.settings.get("forward_firewall")
+    if not isinstance(firewall, Mapping):
+        return switch
+    texts = _without_log_prefixes({key: value for key, value in firewall.items() if isinstance(value, str)})
+    return replace(switch, settings={**switch.settings, "forward_firewall": {**firewall, **texts}})
 
 
 def _descriptions(configurations: Iterable[Configuration]) -> Iterable[str]:

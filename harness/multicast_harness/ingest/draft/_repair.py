@@ -129,6 +129,8 @@ def _without_switch_setting(
     if key == "bond":
         bond, value = _pop_bond_option(switch.bond, rest)
         return replace(switch, bond=bond), value
+    if key == "forward_firewall":
+        rest = ()
     if key in {"vlans", "ports"} and len(rest) < 2:
         return switch, None
     settings, value = _pop(switch.settings, (key, *rest))

@@ -31,6 +31,7 @@ from multicast_harness.ingest.draft.text import _OF_HOSTS, _flow
 RECORD_GROUP = digest_of("wiring")
 _NODE_KEYS = ("on", "bond", "vlan", "tagged", "port_mtu")
 _LINK_KEYS = ("between", "vlan", "vlans", "mtu")
+_VLAN_KEYS = ("vlan_aware", "vlan_snooping", "vlans", "ports")
 _NUMBERED_PORT = re.compile(r'[":]p\d+"')
 _SUBJECT = 4
 """The number of characters of a digest that identify its node or link."""
@@ -72,22 +73,26 @@ def rewire(scenario: Data, draft: Draft, previous: Set[str]) -> Rewired:
             drafted, drafted["nodes"][node.name]
         )
         old, new = _host(result.network, node.name), _host(drafted, node.name)
-        is_unedited = old == _host(outline, node.name) or _digest(node.name, old) in previous
+        is_unedited = old == _host(outline, node.name) or not previous.isdisjoint(
+            _digest(node.name, [old, was_read]) for was_read in (False, node.is_read)
+        )
         is_downgrade = not is_placed(draft, node) and any(named_ports(_host_ends(old), network))
         if written and is_same_place and is_unedited and old != new and not is_downgrade:
             _replace_host(result, node.name, drafted)
         else:
             _keep_bridge_in_outline(result, node.on)
     _replace_links(result, drafted, outline, previous)
+    _add_sibling_bridges(result, drafted)
     return result
 
 
 def wiring_digests(draft: Draft, previous: Set[str] = frozenset()) -> set[str]:
-    """Return the digests of a draft's wiring, and the ``previous`` digests of all other nodes and links."""
+    """Return the digests of a draft's wiring, and the ``previous`` digests that it cannot replace."""
     network = network_of(draft)
-    found = {_digest(node.name, _host(network, node.name)) for node in draft.nodes}
+    found = {_digest(node.name, [_host(network, node.name), node.is_read]) for node in draft.nodes}
     found |= {_digest(sorted(ends), _wires(links)) for ends, links in _switch_links(network).items()}
-    subjects = {digest[:_SUBJECT] for digest in found}
+    unread = {_digest(node.name, None)[:_SUBJECT] for node in draft.nodes if not node.is_read}
+    subjects = {digest[:_SUBJECT] for digest in found} - unread
     return found | {digest for digest in previous if digest[:_SUBJECT] not in subjects}
 
 
@@ -232,6 +237,26 @@ def _replace_host(result: Rewired, name: str, drafted: Data) -> None:
     result.conflicts[f"VLANs of {bridge}"] = ""
 
 
+def _add_sibling_bridges(result: Rewired, drafted: Data) -> None:
+    """Connect the new bridges that have no node, or omit them if the scenario does not use their ports."""
+    draft = result.draft
+    known = {*mapping(result.network.get("switches")), *(node.on for node in draft.nodes)}
+    used = {end for end, _ in ends_in(result.network)}
+    omitted: set[str] = set()
+    for switch in draft.switches:
+        if switch.settings["profile"] in _OF_HOSTS and switch.name not in known:
+            links = _uplinks(drafted, switch.name)
+            if used.issuperset((*items(switch.bond.get("on")), *(link[0] for link in links))):
+                _substitute(result, [], links)
+            else:
+                omitted.add(switch.name)
+    result.draft = replace(
+        draft,
+        switches=tuple(switch for switch in draft.switches if switch.name not in omitted),
+        links=tuple(link for link in draft.links if omitted.isdisjoint(link.between)),
+    )
+
+
 def _keep_bridge_in_outline(result: Rewired, name: str) -> None:
     """Keep a bridge untagged if the user has edited the wiring that an earlier release wrote for it."""
     written = mapping(mapping(result.network.get("switches")).get(name))
@@ -241,14 +266,20 @@ def _keep_bridge_in_outline(result: Rewired, name: str) -> None:
         return
     result.conflicts[f"VLANs of {name}"] = ""
     if "ports" in written:
+        if not own.why and "vlans" in written and "vlans" not in own.settings:  # its switch was not imported
+            kept = {key: written[key] for key in _VLAN_KEYS if key in written}
+            _replace_switch(result, replace(own, settings={**own.settings, **kept}))
         return
     flat = next((switch for switch in draft.outline.switches if switch.name == name), None)
     flat = flat or replace(own, settings={"profile": own.settings["profile"], "snooping": False})
-    result.draft = replace(
-        draft, switches=tuple(flat if switch is own else switch for switch in draft.switches)
-    )
+    _replace_switch(result, flat)
     if "vlan_snooping" in own.settings:
         result.conflicts[f"VLANs of {name}"] = (
             "the bridge carries tagged VLANs, but stays untagged because its wiring was edited; "
             "import into a new file to model them"
         )
+
+
+def _replace_switch(result: Rewired, new: DraftSwitch) -> None:
+    switches = tuple(new if switch.name == new.name else switch for switch in result.draft.switches)
+    result.draft = replace(result.draft, switches=switches)

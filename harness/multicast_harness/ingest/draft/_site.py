@@ -40,6 +40,8 @@ class Site:
     places: Mapping[str, Sequence[AttachmentPoint]]
     uplinks: Mapping[str, Uplink | None]
     bridges: Mapping[str, HostBridge]
+    siblings: Sequence[HostBridge]
+    """The other bridges on the uplinks of the nodes."""
     links: Sequence[DraftLink]
     peers: Mapping[str, Mapping[str, str]]
     """For each switch, the node or switch that each of its transcribed ports and LAGs leads to."""

@@ -9,6 +9,7 @@ from multicast_harness.ingest.configs._unmodelled import PER_PORT
 from multicast_harness.ingest.configs.base.line_coverage import LineCoverage, LineStatus, vlan_subject
 from multicast_harness.ingest.configs.base.model import State
 from multicast_harness.ingest.configs.base.ports import parse_port_list
+from multicast_harness.ingest.draft._port_index import member_vlans, untagged_vlan
 from multicast_harness.ingest.draft._port_usage import KNOWN_MODES, SPARE, Interface, interfaces
 from multicast_harness.ingest.draft._redaction import redacted_lines
 from multicast_harness.ingest.draft._site import Site, quote
@@ -40,12 +41,37 @@ def switch_assumptions(site: Site, other_vlans: Collection[int] = ()) -> Iterato
     ``other_vlans`` are the VLANs that can affect the cluster through the bridge of a node.
     """
     required = site.unnamed_vlans()
+    yield from _tagged_queries(site)
     for switch in site.switches:
         peers = _peers(site, switch)
         yield from _ports(site, switch, peers)
         yield from _vlan(site, switch, peers, (switch, site.vlan) in required)
         yield from _multicast(site, switch)
         yield from _ignored_lines(site, switch, peers, other_vlans)
+
+
+def _tagged_queries(site: Site) -> Iterator[Assumption]:
+    """Yield the trunks that send tagged queries in the VLAN that is untagged on a bridge's uplink.
+
+    Linux accepts these frames, whereas the planner disconnects a VLAN that is tagged at only one end.
+    """
+    for bridge in site.bridges.values():
+        pvid = None if bridge.uplink is None else untagged_vlan(bridge.uplink)
+        if pvid is None or bridge.switch.settings.get("snooping") is False:
+            continue
+        for switch, name in (end for end in bridge.ends if end[1]):
+            port = site.index.group(switch, name)
+            is_tagged = pvid in member_vlans(port) and pvid != untagged_vlan(port)
+            if is_tagged and any(
+                vlan_settings(device, pvid).get("querier") for device in site.devices.values()
+            ):
+                reason = (
+                    f"{bridge.switch.name} also accepts the tagged queries of its untagged VLAN {pvid}, "
+                    "which is not modelled; they can stop multicast in its other VLANs"
+                )
+                yield site.assume(_NOT_MODELLED, reason, switch, port.name, "native|pvid").with_topic(
+                    _CONTROL
+                )
 
 
 def _peers(site: Site, switch: str) -> dict[str, str]:

@@ -92,7 +92,10 @@ class SwitchTranscriber:
     def used_acls(self, ports: Iterable[str], vlans: Iterable[int]) -> dict[str, tuple[AclEntry, ...]]:
         """Return the ACLs that are applied to some ports and VLANs."""
         svis = (svi_of(self._device, number) for number in vlans)
-        users = (*(self.index.port(self.name, name) for name in ports), *filter(None, svis))
+        users: tuple[Port | RoutedInterface, ...] = (
+            *(self.index.port(self.name, name) for name in ports),
+            *filter(None, svis),
+        )
         names = (str(name) for user in users for name in self._applied_acls(user).values())
         return {name: self._device.acls[name] for name in names}
 

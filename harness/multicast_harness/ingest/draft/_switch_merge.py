@@ -133,6 +133,8 @@ class _Merge:
         return _value_digest(path, value) in self._previous
 
     def _describe(self, path: _Path, old: Any, new: Any) -> str:
+        if path[0] == "forward_firewall" and path[-1] in {"forward_firewall", "iptables", "nft"}:
+            return f"{'removed' if new is None else 'added' if old is None else 'replaced'} the rules"
         if old is None:
             return f"added {_flow(_without_lines(new))} from the configuration"
         is_manual = self._previous is not None and not self._was_imported(path, old)

@@ -32,6 +32,8 @@ _REWRITES = (
     r".*(?:-j (?:[DS]NAT|REDIRECT|NETMAP)|\b(?:[ds]nat|redirect|drop))\b"
 )
 """A rule of a NAT table that changes or drops packets, unless it is limited to TCP or ICMP."""
+_USES_BR_NETFILTER = r"\bphysdev\b|\b(?:DOCKER|KUBE-FORWARD|PVEFW-FORWARD)\b"
+"""Matches the rules of programs that enable br_netfilter, and matches that work only with it."""
 _STATE_ACTIONS = frozenset({Action.NO_TRACKING, Action.SET_MARK})
 _NOT_MODELLED = AssumptionKind.NOT_MODELLED
 _SET = re.compile(r"--match-set (?P<name>\S+)")
@@ -65,11 +67,18 @@ def firewall_assumptions(
     yield from dict.fromkeys(_convert(nodes, rules, interfaces, behind).assumptions)
 
 
+def _forward_rules(nodes: Sequence[DraftNode], rules: Sequence[HostRules]) -> Mapping[str, Mapping[str, str]]:
+    """Return the rules that filter the packets on the bridges of each node, by tool."""
+    return _convert(nodes, rules, {}, [node.name for node in nodes]).forward
+
+
 @dataclass(slots=True)
 class _Result:
     nodes: list[DraftNode] = field(default_factory=list)
     remarks: list[str] = field(default_factory=list)
     assumptions: list[Assumption] = field(default_factory=list)
+    forward: dict[str, dict[str, str]] = field(default_factory=dict)
+    """The rules that filter bridged packets, by node and tool."""
 
 
 def _convert(
@@ -98,7 +107,7 @@ def _convert(
         own = _distinct(owned[node.name], result)
         result.nodes.append(_with_tables(node, own, interfaces.get(node.name, ""), result))
         if node.name in bridged:
-            result.assumptions.extend(item for table in own for item in _forwarding(table))
+            _add_forward_rules(node.name, own, result)
     return result
 
 
@@ -206,6 +215,18 @@ def _omitted_table_assumptions(table: Table, node: DraftNode, *, has_filter: boo
         yield table.assume(_NOT_MODELLED, reason, *table.matching(r"(?i)notrack|\bmark\b")[:1])
 
 
+def _add_forward_rules(node: str, own: Sequence[Table], result: _Result) -> None:
+    """Add the tables whose forward chain can drop bridged packets, if br_netfilter is evidently on."""
+    is_loaded = any(table.matching(_USES_BR_NETFILTER) for table in own)
+    for table in own:
+        assumptions = list(_forwarding(table))
+        if assumptions and is_loaded:
+            texts = result.forward.setdefault(node, {})
+            texts[table.tool] = texts.get(table.tool, "") + _IDLE_WITH_SET.sub("", table.text).rstrip() + "\n"
+        else:
+            result.assumptions.extend(assumptions)
+
+
 def _forwarding(table: Table) -> Iterator[Assumption]:
     """Report a forward chain that can drop packets, by evaluating it in place of the other base chains."""
     if table.tool == "nft":
@@ -217,9 +238,7 @@ def _forwarding(table: Table) -> Iterator[Assumption]:
         text = re.sub(r"(?<![\w-])FORWARD(?![\w-])", "INPUT", text)
     indexes = table.matching(r"^:FORWARD |^-A FORWARD |hook forward")
     if indexes and _relevant_rules(table.tool, text, "", set()):
-        reason = (
-            "forward rules are not modelled; with br_netfilter they also filter frames that cross the bridge"
-        )
+        reason = "forward rules are ignored; if br_netfilter is loaded, they also filter bridged frames"
         yield table.assume(_NOT_MODELLED, reason, indexes[0])
 
 

@@ -68,6 +68,8 @@ class DraftNode:
     """The port of the switch ``on``, if it is known. The port then decides ``vlan`` and ``port_mtu``."""
     tagged: bool = False
     """Whether the node tags its frames with ``vlan`` itself."""
+    is_read: bool = False
+    """Whether the node's network configuration was part of the input."""
 
     @property
     def ends(self) -> tuple[tuple[str, str], ...]:

@@ -14,19 +14,26 @@ from itertools import chain
 
 from multicast_harness.assumptions import Assumption
 from multicast_harness.ingest.configs.base.model import STANDARD_MTU
+from multicast_harness.ingest.configs.base.vlan_ranges import MAX_VLAN_ID
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft import mtus
 from multicast_harness.ingest.draft._cables import SwitchCables, match_unknown_lags, mlag_peers
 from multicast_harness.ingest.draft._earlier_cabling import carried_over, node_cables
 from multicast_harness.ingest.draft._guesses import guesses
 from multicast_harness.ingest.draft._host_assumptions import host_assumptions
-from multicast_harness.ingest.draft._host_bridges import HostBridge, host_bridge, is_transparent
+from multicast_harness.ingest.draft._host_bridges import (
+    HostBridge,
+    host_bridge,
+    is_transparent,
+    sibling_bridges,
+)
 from multicast_harness.ingest.draft._host_path import HostPath
 from multicast_harness.ingest.draft._port_index import PortIndex, untagged_vlan
 from multicast_harness.ingest.draft._site import Site, named_switches
 from multicast_harness.ingest.draft._switch_assumptions import switch_assumptions
 from multicast_harness.ingest.draft._switch_entries import SwitchTranscriber
 from multicast_harness.ingest.draft._vlan_selection import (
+    MAX_UNGROUPED,
     bridged_vlans,
     configured_vlans,
     group_remarks,
@@ -37,7 +44,7 @@ from multicast_harness.ingest.draft.attachment_points import AttachmentPoint, fi
 from multicast_harness.ingest.draft.bridges import attach_to_bridge
 from multicast_harness.ingest.draft.cabling import discover_links, unattributed_table_remarks
 from multicast_harness.ingest.draft.evidence import Evidence
-from multicast_harness.ingest.draft.firewalls import firewall_assumptions, with_firewalls
+from multicast_harness.ingest.draft.firewalls import _forward_rules, firewall_assumptions, with_firewalls
 from multicast_harness.ingest.draft.links import links, remarks, switch_link_ends
 from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch, ScenarioValue, _Cabling
 from multicast_harness.ingest.draft.nodes import (
@@ -50,6 +57,8 @@ from multicast_harness.ingest.draft.nodes import (
     named_nodes,
     node_name,
 )
+from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
+from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.ingest.draft.uplinks import is_host, uplink
 from multicast_harness.ingest.draft.vlan import cluster_vlan
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
@@ -81,8 +90,13 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     """
     placement = _Placement(found, cluster, vlan, evidence or Evidence(), cabling or _Cabling())
     site = placement.site(hosts, ports)
-    bridges = list(site.bridges.values())
-    vlans = {site.vlan, *also, *(node.vlan for node in (*site.nodes, *hosts))}
+    siblings = [bridge for bridge in site.siblings if complete or _is_needed(bridge, site, hosts)]
+    bridges = [*site.bridges.values(), *siblings]
+    vlans = {
+        site.vlan,
+        *also,
+        *(node.vlan for node in (*site.nodes, *hosts, *(bridge.node for bridge in siblings))),
+    }
     vlans |= {*joined_vlans(site.index, site.links), *_untagged_vlans(site, hosts)}
     listed = {number for number in vlans if number is not None}
     groups = bridged_vlans(site.index, site.transcribers, bridges, listed)
@@ -139,7 +153,8 @@ class _Placement:
         self._named = named or named_nodes(devices, hosts, cluster, number, self._cables)
         subnet = subnet_of(found, number, map(address_of, self._named))
         self._ways = {
-            node_name(node): uplink(hosts, node[0], address_of(node), subnet) for node in self._named
+            node_name(node): uplink(hosts, node[0], address_of(node), subnet, vlan=number)
+            for node in self._named
         }
         self._paths = {name: HostPath(way) for name, way in self._ways.items() if way is not None}
         self.subnet = subnet or subnet_of(found, number, (path.way.address for path in self._paths.values()))
@@ -161,6 +176,7 @@ class _Placement:
             if port and switch in peers:
                 peers[switch].setdefault(index.group(switch, port).name, peer)
         matched = tuple(match_unknown_lags(index, self._nodes, joined))
+        forward = _forward_rules(self._nodes, self._evidence.rules)
         addresses, pairs = switch_addresses(self._devices, self._vlan, self.subnet), mlag_peers(index)
         return Site(
             files=tuple(self._found),
@@ -171,7 +187,13 @@ class _Placement:
             nodes=self._nodes,
             places=self._spots,
             uplinks=self._ways,
-            bridges=dict(self._bridges()),
+            bridges=dict(self._bridges(forward)),
+            siblings=[
+                bridge.with_firewall(forward.get(node.name, {}), has_node=False)
+                for node in self._nodes
+                if node.name in self._paths
+                for bridge in sibling_bridges(node, self._paths[node.name])
+            ],
             links=joined,
             peers=peers,
             matched_lags=matched,
@@ -266,14 +288,29 @@ class _Placement:
         nodes, about_rules = with_firewalls(addressed, self._evidence.rules, interfaces_of(nodes, self._ways))
         return nodes, (*about_cables, *about_rules)
 
-    def _bridges(self) -> Iterator[tuple[str, HostBridge]]:
+    def _bridges(self, forward: Mapping[str, Mapping[str, str]]) -> Iterator[tuple[str, HostBridge]]:
+        has_querier_in_vlan_1 = any(
+            vlan_settings(d, DEFAULT_VLAN).get("querier") for d in self._devices.values()
+        )
         for node in (node for node in self._nodes if node.name in self._paths):
-            bridge = host_bridge(node, self._paths[node.name], is_on_trunk=self._is_on_trunk(node))
+            trunks = [port for end in node.ends if (port := self._index.group(*end)).mode == "trunk"]
+            untagged = DEFAULT_VLAN
+            if trunks and has_querier_in_vlan_1:  # queries with tag 1 must not be taken for untagged ones
+                is_free = trunks[0].native is not None and not (node.tagged and node.vlan == trunks[0].native)
+                untagged = (trunks[0].native if is_free else None) or MAX_VLAN_ID
+            bridge = host_bridge(
+                node, self._paths[node.name], is_on_trunk=bool(trunks), untagged_vlan_id=untagged
+            )
             if bridge is not None:
-                yield node.name, bridge
+                yield node.name, bridge.with_firewall(forward.get(node.name, {}))
 
-    def _is_on_trunk(self, node: DraftNode) -> bool:
-        return any(self._index.group(*end).mode == "trunk" for end in node.ends)
+
+def _is_needed(bridge: HostBridge, site: Site, hosts: Sequence[DraftNode]) -> bool:
+    """Return whether to draft a bridge that has no node. Many are left out unless they have a querier."""
+    is_few = len(site.siblings) <= MAX_UNGROUPED * len(site.nodes)
+    return (
+        is_few or "querier" in bridge.switch.settings or any(host.on == bridge.switch.name for host in hosts)
+    )
 
 
 def _tags_above_bridge(path: HostPath) -> bool:

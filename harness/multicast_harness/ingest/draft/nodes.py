@@ -93,6 +93,7 @@ def attach_nodes(
             vlan=at[0].vlan if at else vlan,
             address=address_of(identity) or own,
             why=at[0].why if at else "",
+            is_read=way is not None,
         )
         if (bonded := bond(name, way, at, tuple(dict.fromkeys(others)))) is not None:
             written: dict[str, ScenarioValue] = {"mode": bonded.mode, "on": bonded.ends, **bonded.settings}

@@ -95,6 +95,13 @@ def switch_lines(switch: DraftSwitch) -> Iterator[str]:
 
 
 def _setting_lines(key: str, value: ScenarioValue) -> Iterator[str]:
+    if key == "forward_firewall" and isinstance(value, Mapping):
+        yield f"      {key}:"
+        for name, item in value.items():
+            is_text = isinstance(item, str) and item.endswith("\n")
+            yield f"        {name}: {'|' if is_text else _flow(item)}"
+            yield from (f"          {line}" for line in str(item).splitlines() if is_text)
+        return
     is_short = key == "vlans" and isinstance(value, Mapping) and (len(value) == 1 or not any(value.values()))
     if not isinstance(value, Mapping) or key not in _TABLES or is_short:
         yield f"      {key}: {_flow(value)}"

@@ -317,6 +317,12 @@ def missing_entries(before: str, draft: Draft) -> Iterator[str]:
         yield from map(link_line, links)
 
 
+def _without_linked(draft: Draft, text: str) -> Draft:
+    """Return a draft without the links that a scenario already has."""
+    linked = {compare.link_ends(link) for link in items(_network(text).get("links"))}
+    return replace(draft, links=tuple(link for link in draft.links if frozenset(link.between) not in linked))
+
+
 def vlans_in(before: str) -> frozenset[int]:
     """Return the VLANs defined on the switches of a scenario."""
     found: set[int] = set()

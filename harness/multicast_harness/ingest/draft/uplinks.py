@@ -43,11 +43,13 @@ class Uplink:
     port: str = ""
 
 
-def uplink(found: Sequence[Configuration], name: str, address: str, subnet: str = "") -> Uplink | None:
+def uplink(
+    found: Sequence[Configuration], name: str, address: str, subnet: str = "", *, vlan: int | None = None
+) -> Uplink | None:
     """Return the uplink of a node, matched by address or else by host or file name.
 
-    For a match by name, use the interface in ``subnet``, or else the first one with a bridge or bond. Return
-    None if no configuration matches.
+    For a match by name, use the interface in ``subnet``, or else one that leads to ``vlan``, or else the
+    first one with a bridge or bond. Return None if no configuration matches.
     """
     for host in found:
         for interface, own in _addresses(host.device):
@@ -62,8 +64,25 @@ def uplink(found: Sequence[Configuration], name: str, address: str, subnet: str 
                 if bridge.ports
             ]
             inside = (way for way in ways if is_in_subnet(way.address, subnet))
-            return next(inside, None) or next((way for way in ways if way.bridge or way.bond), None)
+            stacked = [way for way in ways if way.bridge or way.bond]
+            return next(inside, None) or _towards(stacked, None if address else vlan)
     return None
+
+
+def _towards(ways: Sequence[Uplink], vlan: int | None) -> Uplink | None:
+    """Return the first uplink, unless it tags its frames with another VLAN and a later one does not."""
+    if vlan is None or not ways or ways[0].vlan in {None, vlan}:
+        return next(iter(ways), None)
+    return min(ways, key=lambda way: (way.vlan != vlan, way.vlan is not None, bool(way.address)))
+
+
+def _sibling_bridges(way: Uplink) -> Iterator[Uplink]:
+    """Yield the uplinks of a host's other bridges that use the same bond or network card."""
+    for bridge in way.host.device.bridges.values():
+        if bridge is not way.bridge and bridge.ports:
+            other = _trace_uplink(way.host, bridge.name, "")
+            if other.port == way.port and other.vlan != way.vlan:
+                yield other
 
 
 def is_host(one: Configuration) -> bool:

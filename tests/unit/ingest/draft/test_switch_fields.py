@@ -99,7 +99,6 @@ CHANGES = {
     (Port, "mtu"): (assign(host_port, mtu=1400),),
     (Port, "is_down"): (assign(uplink, is_down=True),),
     (Port, "lag"): (assign(host_port, mtu=None, lag=UPLINK), assign(uplink, mtu=1400)),
-    (Port, "bundling"): (assign(uplink, lacp="", bundling="lacp"), assign(uplink, bundling="static")),
     (Port, "lacp"): (assign(uplink, lacp="passive"),),
     (Port, "mlag"): (assign(uplink, mlag=1),),
     (Port, "protected"): (assign(host_port, protected=True),),
@@ -152,6 +151,7 @@ NOT_DRAFTED = {
         "lacks_members": "label",
         "settings": "tested by key",
         "speed": "only for storm control by bandwidth, which is reported",
+        "bundling": "tested with the bonds of nodes",
         "is_peer_link": "tested with an MLAG pair",
     },
     RoutedInterface: {
