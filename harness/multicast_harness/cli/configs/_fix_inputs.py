@@ -5,13 +5,17 @@ from __future__ import annotations
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 
 import click
 
+from multicast_harness.assumptions import Assumption
 from multicast_harness.errors import ScenarioError
 from multicast_harness.scenario import source
 from multicast_harness.scenario.loader import SUFFIX
+
+_FOLDER_PREFIX = "mcast-fix-"
 
 
 @contextmanager
@@ -24,10 +28,16 @@ def scenario_argument(files: tuple[str, ...], vlan: int | None) -> Iterator[str]
         return
     from multicast_harness.cli.configs.importing import _imported_text  # noqa: PLC0415  Scenarios need no parsers.
 
-    with tempfile.TemporaryDirectory(prefix="mcast-fix-") as folder:
+    with tempfile.TemporaryDirectory(prefix=_FOLDER_PREFIX) as folder:
         path = Path(folder, f"imported{SUFFIX}")
         path.write_text(_imported_text(files, vlan), encoding="utf-8")
         yield str(path)
+
+
+def without_temporary_path(assumption: Assumption) -> Assumption:
+    """Replace a location in the temporary scenario, which the user cannot open, with a description."""
+    is_temporary = Path(assumption.file).parent.name.startswith(_FOLDER_PREFIX)
+    return replace(assumption, file="imported scenario", line=0) if is_temporary else assumption
 
 
 def _is_scenario(name: str) -> bool:

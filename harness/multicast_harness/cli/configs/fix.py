@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 import click
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
-from multicast_harness.cli.configs._fix_inputs import scenario_argument
+from multicast_harness.cli.configs._fix_inputs import scenario_argument, without_temporary_path
 from multicast_harness.cli.configs._fix_result import FixResult, LabProof
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option, strict_option
 from multicast_harness.cli.shared.prediction_options import PredictionOptions, prediction_options
@@ -165,6 +165,7 @@ def _fix(lines: FixCommands, within_s: float, output: _Output) -> FixResult:
         if error := found.fixes[0].unchecked:
             reason = f"the effect of the fix on the other VLANs could not be evaluated: {error}"
             assumptions += (Assumption(kind=AssumptionKind.NOT_MODELLED, file=str(plan.file), reason=reason),)
+    assumptions = tuple(map(without_temporary_path, assumptions))
     output.conclusion(conclusion, assumptions)
     output.lines((*candidates, *_rejected_lines(found)))
     instructions = tuple(lines.instructions_for(found.fixes[0])) if found.fixes else ()
@@ -180,7 +181,7 @@ def _assumptions(campaign: Batch, *plans: Plan) -> tuple[Assumption, ...]:
     for plan, cached in zip(open_plans, answers, strict=True):
         if not isinstance(cached, HarnessError):
             found += restore_paths(cached, plan)
-    return tuple(dict.fromkeys(found))
+    return tuple(dict.fromkeys(map(without_temporary_path, found)))
 
 
 def _search(lines: FixCommands, within_s: float) -> SearchResult:
@@ -278,7 +279,7 @@ def _verify_in_lab(backend: str | None, plan: Plan, fix: Fix) -> LabProof:
         pool.submit("before", RunRequest(plan=plan, backend=backend, suffix="-before"))
         pool.submit("after", RunRequest(plan=fix.plan, backend=backend, suffix="-after"))
         before, after = pool.wait("before"), pool.wait("after")
-    assumptions = tuple(dict.fromkeys((*before.assumptions, *after.assumptions)))
+    assumptions = tuple(dict.fromkeys(map(without_temporary_path, (*before.assumptions, *after.assumptions))))
     return LabProof(before=_status_text(before), after=_status_text(after), assumptions=assumptions)
 
 

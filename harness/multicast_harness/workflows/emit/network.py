@@ -41,6 +41,8 @@ class DeviceCommands:
     steps: Steps
     shipped: tuple[str, ...] = ()
     names: Mapping[int, str] = field(default_factory=dict)
+    bridge: str = ""
+    """The name of a Linux bridge on its host, if known."""
 
     @property
     def device(self) -> str:
@@ -167,7 +169,14 @@ def _part(
         subnet=_subnet(network) if len(vlans) <= 1 else None,
         bridge=bridge_name(network, name),
     )
-    return DeviceCommands(devices=devices, title=platform.title, platform=platform, steps=steps, names=names)
+    return DeviceCommands(
+        devices=devices,
+        title=platform.title,
+        platform=platform,
+        steps=steps,
+        names=names,
+        bridge=bridge_name(network, name),
+    )
 
 
 def _platform_of(switch: Switch) -> Platform | None:

@@ -60,7 +60,8 @@ def _step(part: DeviceCommands, number: int, step: Step) -> Iterator[str]:
     yield f"{number:2}. {step.what}{_qualifiers(step)}"
     yield from (f"       {line}" for line in step.lines)
     if step.keep and part.platform is not None:
-        yield f"     to make the change persistent, add this {fill_placeholders(part.platform.kept_in)}:"
+        where = part.platform.kept_in.replace("{bridge}", part.bridge or "{bridge}")
+        yield f"     to make the change persistent, add this {fill_placeholders(where)}:"
         yield from (f"       {line}" for line in step.keep)
     yield "     undo:" + (f" {step.undo[0]}" if len(step.undo) == 1 else "")
     yield from (f"       {line}" for line in step.undo if len(step.undo) > 1)

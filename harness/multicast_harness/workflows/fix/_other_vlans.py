@@ -8,8 +8,9 @@ them.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import chain
 
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
@@ -44,7 +45,7 @@ class OtherVlans:
         probes = _probes(self.variant.scenario.network, self.plan, changed)
         if not probes:
             return ()
-        workload = _workload(probes)
+        workload = _workload(probes, _free_addresses(self.variant.scenario.network, self.plan))
         before, after = (
             self.batch.answer(lost_pairs, build(self.apply(self.variant, (*applied, workload))))
             for applied in ((), changes)
@@ -80,11 +81,23 @@ def _probes(network: Network, plan: Plan, changed: set[str]) -> dict[int, list[s
     return {vlan: names if len(names) > 1 else names * 2 for vlan, names in sorted(devices.items())}
 
 
-def _workload(probes: dict[int, list[str]]) -> CandidateChange:
+def _free_addresses(network: Network, plan: Plan) -> Iterator[str]:
+    """Yield the unused addresses of the subnet, starting in its middle, where devices rarely are."""
+    used = {host.address for host in plan.hosts} | {switch.address for switch in plan.switches}
+    size = network.subnet.num_addresses
+    for index in chain(range(size // 2, size - 1), range(1, size // 2)):
+        if network.subnet[index] not in used:
+            yield str(network.subnet[index])
+
+
+def _workload(probes: dict[int, list[str]], addresses: Iterator[str]) -> CandidateChange:
     """Return the change that adds the probe hosts and replaces the scenario's traffic with theirs."""
     hosts = {vlan: [f"probe-{vlan}-{index}" for index in range(len(on))] for vlan, on in probes.items()}
     nodes: list[Change] = [
-        (("network", "nodes", host), json.dumps({"on": device, "vlan": vlan}))
+        (
+            ("network", "nodes", host),
+            json.dumps({"on": device, "vlan": vlan, "address": next(addresses, None)}),
+        )
         for vlan, devices in probes.items()
         for host, device in zip(hosts[vlan], devices, strict=True)
     ]

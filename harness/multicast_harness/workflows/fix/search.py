@@ -1,7 +1,8 @@
 """Searches for combinations of changes that fix a network, evaluating the smallest ones first.
 
 Combinations of equal size are evaluated in order of risk. Once one works, the remaining combinations of that
-size are also evaluated, so that the user can choose. A combination that harms another VLAN is rejected.
+size are also evaluated, so that the user can choose. If they all have a high risk, the next size is evaluated
+too. A combination that harms another VLAN is rejected.
 """
 
 from __future__ import annotations
@@ -86,11 +87,12 @@ def find_fixes(
     result = SearchResult(fixes=(), judged=0, size=0, is_complete=True)
     while _needs_more_changes(result):
         result = replace(result, size=result.size + 1)
+        usable = [move for move in possible if not result.fixes or move.risk < Risk.MUCH]
         known = [set(fix.moves) for fix in result.fixes]
         sets = sorted(
             (
                 chosen
-                for chosen in combinations(possible, result.size)
+                for chosen in combinations(usable, result.size)
                 if not any(moves.issubset(chosen) for moves in known)
             ),
             key=lambda chosen: sum(move.risk for move in chosen),
@@ -117,11 +119,13 @@ def find_fixes(
 def _needs_more_changes(result: SearchResult) -> bool:
     """Return whether to search larger combinations.
 
-    A rejected combination may become safe with one more change, which is better than a high-risk fix.
+    If the smallest fixes all have a high risk, one more change may give a safer fix.
     """
     if result.size >= MAX_CHANGES:
         return False
-    return not result.fixes or (bool(result.rejected) and result.fixes[0].risk >= Risk.MUCH)
+    return not result.fixes or (
+        result.fixes[0].risk >= Risk.MUCH and len(result.fixes[0].moves) == result.size
+    )
 
 
 def _checked(fix: Fix, others: OtherVlans) -> Fix:

@@ -163,6 +163,9 @@ def _set_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool, vlan: i
     match rest:
         case () | ("active" | "passive",):
             _switch(snooping, querier, rest[0] if rest else "", is_no=is_no, is_vlan=vlan is not None)
+            is_overridden = any(own.state is State.ENABLED for own in groups.querier.vlans.values())
+            if groups.querier.state is State.DISABLED and is_overridden:
+                groups.querier.state = State.DEFAULT_DISABLED  # A VLAN's mode overrides the global mode.
         case ("disable-igmp-snoop" | "disable-mld-snoop" | "disable-multicast-snoop",):
             snooping.state = querier.state = State.UNKNOWN if is_no else State.DISABLED
         case ("router-port", *which) if not is_no and (listed := _listed(tuple(which))) is not None:

@@ -96,7 +96,9 @@ def _take_querier(groups: Groups, rest: tuple[str, ...], *, is_no: bool) -> bool
                     querier.state = state(not is_no)
                 elif address[0] == "address" and is_address(address[-1]) and not is_no:
                     querier.settings["address"] = address[-1]
-                elif not (is_no and address == ["address"]):
+                elif is_no and address == ["address"]:
+                    querier.settings.pop("address", None)
+                else:
                     return False
         case _:
             return parse_numeric_setting(groups.querier.settings, _QUERIER, rest, is_no=is_no)
