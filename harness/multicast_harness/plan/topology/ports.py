@@ -81,7 +81,7 @@ def ports_of_switches(
 ) -> dict[str, tuple[Port, ...]]:
     """Return the connected ports of each switch, sorted by number."""
     plugs = _plugs(hosts, links)
-    for bond, link in ((bond, link) for bond in bonds for link in bond.links):
+    for bond, link in ((planned, link) for planned in bonds for link in planned.links):
         # The first reports are withheld from nodes, but a bridge behind a bond has to learn from them.
         kind = PeerKind.NODE if bond.stem is None else PeerKind.SWITCH
         plug = _Plug(port=link.b[1], peer=link.a, kind=kind, mtu=link.b_mtu, up=link.up)
