@@ -302,7 +302,9 @@ def test_an_ordinary_user_keeps_a_lab_and_has_a_fix_proven_without_user_namespac
     assert mcast("exec", "--lab", name, "n1", "--", "sh", "-c", "hostname; id -u") == "n1\n0\n"
     assert f"\n{name} " in mcast("ps")
     mcast("down", "--lab", name)
-    assert "in a lab: before failed, after passed" in mcast("fix", "mine.scenario.yaml")
+    assert "in a lab: the run without the fix failed, and the run with it passed" in mcast(
+        "fix", "mine.scenario.yaml"
+    )
 
 
 def kernels_of(folder):

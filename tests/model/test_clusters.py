@@ -51,8 +51,11 @@ def test_what_is_so_passes_and_what_is_not_fails(planned):
     passed, failed = Status.PASSED, Status.FAILED
     assert [one.status for one in verdicts] == [passed, passed, failed, failed, failed]
     assert verdicts[2].expected == "ring at 55.0 s: all 3 nodes are in one ring"
-    assert verdicts[2].got == "ring at 55.0 s: n1 and n2 are in a separate ring; n3 is in a separate ring"
+    assert verdicts[2].got == "ring at 55.0 s: n1 and n2 form one ring; n3 is alone in a ring"
     assert verdicts[3].got == "ring at 55.0 s: quorate: n1 n2"
+    assert verdicts[2].conclusion.endswith(" is split at 55.0 s.")
+    assert verdicts[3].conclusion.endswith(" has quorum only on n1 and n2 at 55.0 s.")
+    assert verdicts[4].conclusion.endswith(" new rings between 10.0 s and 55.0 s.")
     assert (verdicts[2].first_wrong.sender, verdicts[2].first_wrong.receiver) == ("n3", "n1")
     assert "The link n3 - sw1:p3 drops all multicast, starting at 20.0 s (line 12)" in verdicts[2].cause
 

@@ -37,6 +37,13 @@ _TOPICS = {
     ),
     "the relaying of reports": ("relay_reports_to", "relay_records_to", "report_suppression"),
     "the reaction to a topology change": ("on_topology_change", "topology_change_queries"),
+    "the validation of IGMP and MLD headers": ("checks",),
+    "whether groups are looked up by IP or MAC address": ("lookup",),
+    "the filtering of multicast by source": ("source_filtering",),
+    "the handling of any-source joins in the source-specific range": ("any_source_in_ssm",),
+    "the flooding of link-local groups": ("floods_link_groups",),
+    "the source address of queries": ("queries_from_zero",),
+    "the newest supported IGMP version": ("newest_version",),
 }
 _TOPIC_OF = {setting: topic for topic, settings in _TOPICS.items() for setting in settings}
 _QUERIER = "querier_defaults."
@@ -87,7 +94,7 @@ def _candidates(profile: Profile) -> tuple[tuple[str, Assumption], ...]:
         topic = _TOPIC_OF.get(origin.setting) or (
             "the default configuration of the querier"
             if origin.setting.startswith(_QUERIER)
-            else "this default"
+            else f"the default value of {origin.setting}"
         )
         assumption = Assumption(
             kind=AssumptionKind.VENDOR_DEFAULT,

@@ -14,6 +14,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.scenario import topology, validation_errors
+from multicast_harness.scenario._missing_files import describe_missing
 from multicast_harness.scenario.error_recovery import (
     NO_NETWORK,
     ValidationGaps,
@@ -185,7 +186,7 @@ def files(paths: Iterable[Path]) -> tuple[Path, ...]:
         elif path.exists():
             found[path.absolute()] = path
         else:
-            problems.append(Problem(file=path, line=1, column=1, message="no such file or folder"))
+            problems.append(Problem(file=path, line=1, column=1, message=describe_missing(path)))
     if problems:
         raise ScenarioError(tuple(problems))
     return tuple(sorted(found.values()))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
@@ -11,11 +12,14 @@ from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness.net.protocols.link_aggregation import datagram_headers
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.resolve.addresses import mac_bytes
-from multicast_harness.plan.resolve.device_names import bond_name, owner_of
-from multicast_harness.plan.types.model import ActionKind, Cast, End, PlanHost, PlanLink, PlanStream
+from multicast_harness.plan.resolve.device_names import bond_name, chassis_of, owner_of
+from multicast_harness.plan.types.model import ActionKind, Cast, End, Plan, PlanHost, PlanLink, PlanStream
 
 if TYPE_CHECKING:
     from multicast_harness.analysis.explanation.network_state import Step
+
+_WITHOUT_VLAN = re.compile(r"fails over to (?P<interface>\S+), whose switch port does not carry the VLAN")
+"""A failover action has no ends both in this case and if all links are down. Only its text differs."""
 
 
 def is_standby(link: PlanLink, steps: Iterable[Step]) -> bool:
@@ -30,13 +34,50 @@ def is_standby(link: PlanLink, steps: Iterable[Step]) -> bool:
 def describe_active_interface(bond: str, interface: str, steps: Iterable[Step]) -> str:
     """Describe the interface that a bond has used since its last failover.
 
-    Empty if it has not failed over.
+    Empty if it has not failed over, or if no interface carries the VLAN.
     """
     last = _last_change(bond, steps)
-    if last is None:
+    if last is None or not last.action.ends:
         return ""
     since = f"since {format_time(last.at_s)} (line {last.action.line})"
     return f"the bond on {owner_of(bond)} has been using {interface} {since}"
+
+
+def describe_failover_without_vlan(plan: Plan, bond: str, steps: Iterable[Step]) -> str:
+    """Describe a bond's last failover if the new switch port lacks the bond's VLAN, or else return ""."""
+    last = _last_change(bond, steps)
+    match = None if last is None else _WITHOUT_VLAN.search(last.action.text)
+    if last is None or match is None:
+        return ""
+    owner, interface = owner_of(bond), match["interface"]
+    faults = "; ".join(_faults_of_member(plan, bond, interface))
+    return (
+        f"the bond on {owner} failed over to {interface} at {format_time(last.at_s)} "
+        f"(line {last.action.line}), but {faults or 'the switch port of that link does not carry the VLAN'}"
+    )
+
+
+def _faults_of_member(plan: Plan, bond: str, interface: str) -> Iterable[str]:
+    """Return the settings that keep a bond's VLAN off one of its member links."""
+    owner, hosts = owner_of(bond), {host.name for host in plan.hosts}
+    bridges = {link.a[0] for link in plan.links if link.b[0] == bond}
+    vlans = {plan.switch(bridge).vlan for bridge in bridges}
+    # The link is in the plan only for the VLANs that it does carry.
+    switches = {
+        chassis_of(link.b[0])
+        for link in plan.links
+        if (chassis_of(link.a[0]), link.a[1]) == (chassis_of(bond), interface)
+    }
+    return dict.fromkeys(
+        str(fault)
+        for fault in plan.disconnections
+        if fault.peer
+        and (
+            (fault.domain in bridges and fault.peer not in hosts)
+            or (fault.peer == owner and (not bridges or fault.vlan in vlans))
+        )
+        and (not switches or switches & {fault.chassis, fault.peer})
+    )
 
 
 def last_failover(host: str, steps: Iterable[Step]) -> tuple[float, str] | None:

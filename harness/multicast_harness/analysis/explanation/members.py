@@ -190,8 +190,8 @@ def _leaver(case: TracedDatagram, switch: str, line: TableUpdate) -> tuple[str, 
 def _not_reported_since(case: TracedDatagram, switch: str, since_s: float) -> Iterator[str]:
     """Explain why the receiver has not reported since its entry was lost or its path was restored."""
     for cable in report_path(case, switch):
-        if why := case.scene.down(cable, case.at_s):
-            yield root_cause(f"the link {cable} has been {why}")
+        if why := case.scene.describe_outage(cable, case.at_s):
+            yield root_cause(why)
             return
     changed = last_failover(case.receiver, case.scene.until(case.at_s))
     if changed is not None and changed[0] > since_s:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness.analysis.explanation.bonds import is_standby
+from multicast_harness.analysis.explanation.bonds import describe_failover_without_vlan, is_standby
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.net.protocols.dialect import Dialect
@@ -93,6 +93,16 @@ class Frames:
 def format_end(end: End) -> str:
     """Format one end of a link: ``n1``, ``sw1:p3``."""
     return end.device if end.port == "eth0" else f"{end.device}:{end.port}"
+
+
+def _down_since(step: Step) -> str:
+    """Describe since when a link has been down. The step is quoted only if it says more than that."""
+    text, since = step.action.text, f"since {format_time(step.at_s)} (line {step.action.line})"
+    if text.startswith(SPANNING_TREE_PREFIX):
+        return f"blocked by spanning tree {since}"
+    return (
+        f"down {since}" if text.startswith("link ") and text.endswith(" down") else f"down since {step.when}"
+    )
 
 
 def links_by_switch(plan: Plan) -> dict[str, tuple[DirectedLink, ...]]:
@@ -229,9 +239,18 @@ class NetworkState:
             if step.action.kind in _LINKS and ends & set(step.action.ends):
                 why = ""
                 if step.action.kind is ActionKind.LINK_DOWN:
-                    tree = step.action.text.startswith(SPANNING_TREE_PREFIX)
-                    why = f"{'blocked' if tree else 'down'} since {step.when}"
+                    why = _down_since(step)
         return why
+
+    def describe_outage(self, cable: DirectedLink, at_s: float) -> str:
+        """Return a clause that states why a link carries no frames at ``at_s``, or an empty string."""
+        link = self._link_of.get(cable.near)
+        if link is not None and self.switches[link.a[0]].is_bond:
+            failover = describe_failover_without_vlan(self.plan, link.a[0], self.until(at_s))
+            if failover:
+                return failover
+        why = self.down(cable, at_s)
+        return why and f"the link {cable} has been {why}"
 
     def is_standby_link(self, cable: DirectedLink, at_s: float) -> bool:
         """Return whether the link is a standby member of a bond at ``at_s``, regardless of its link state."""

@@ -242,8 +242,8 @@ def link_effect(case: TracedDatagram, cable: DirectedLink, frames: Frames) -> tu
 
     The first value is None if only some frames pass. The description is empty if the link has no effect.
     """
-    if why := case.scene.down(cable, case.at_s):
-        return False, f"the link {cable} has been {why}"
+    if why := case.scene.describe_outage(cable, case.at_s):
+        return False, why
     impairments, step = case.scene.impairments(cable.near, case.at_s)
     since = f", starting at {format_time(step.at_s)} (line {step.action.line})" if step is not None else ""
     concerned = [impairment for impairment in impairments if frames.is_affected_by(impairment)]

@@ -35,26 +35,77 @@ def delivery_conclusion(selection: Selection, violations: Sequence[Violation]) -
     ]
     affected = {pair.receiver for pair in pairs}
     hosts = phrases.listed(host for host in selection.hosts if host in affected)
-    traffic = _traffic(selection, pairs)
     if first.arrived:
-        return f"More {traffic} reaches {hosts} than expected."
-    return _losses(traffic[0].upper() + traffic[1:], hosts, pairs)
+        return f"More {_traffic(selection, pairs)} reaches {hosts} than expected."
+    sides = _separated_sides(selection, pairs)
+    traffic = _stream(pairs[0]) if sides else _traffic(selection, pairs)
+    return _losses(traffic[0].upper() + traffic[1:], hosts, sides, pairs)
 
 
-def _losses(traffic: str, hosts: str, pairs: Sequence[Pair]) -> str:
-    """Describe the losses in terms that hold for all the pairs."""
-    from_s = min(pair.stream.sent_at(pair.first_missing() or 0) for pair in pairs)
-    until_s = max(pair.stream.sent_at(pair.last_missing() or 0) for pair in pairs)
-    when = phrases.window(from_s, until_s) if from_s < until_s else f"at {phrases.format_time(from_s)}"
+def _losses(traffic: str, hosts: str, sides: str, pairs: Sequence[Pair]) -> str:
+    """Describe the losses in terms that hold for all the pairs. ``sides`` replaces ``hosts`` if it is set."""
+    after = f"after {phrases.elapsed(min(map(_first_lost_s, pairs)))}"
     patterns = {_pattern(pair) for pair in pairs}
     if patterns == {_Pattern.STOPS}:
-        return f"{traffic} stops reaching {hosts} after {phrases.elapsed(from_s)}."
+        return f"{traffic} stops {f'flowing {sides}' if sides else f'reaching {hosts}'} {after}."
     if patterns == {_Pattern.OUTAGE}:
-        return f"{traffic} does not reach {hosts} {when}."
+        return f"{traffic} does not {f'flow {sides}' if sides else f'reach {hosts}'} {_period(pairs)}."
+    subject = f"{traffic} {sides or f'to {hosts}'}"
+    loss = "recurring packet loss" if patterns == {_Pattern.INTERMITTENT} else "packet loss"
     if not all(map(_starts_complete, pairs)):
-        return f"{traffic} to {hosts} suffers packet loss {when}."
-    effect = "suffers packet loss" if _Pattern.INTERMITTENT in patterns else "is interrupted"
-    return f"{traffic} to {hosts} {effect} after {phrases.elapsed(from_s)}."
+        return f"{subject} suffers {loss} {_period(pairs)}."
+    if _Pattern.INTERMITTENT in patterns:
+        return f"{subject} suffers {loss}, starting {after}."
+    return f"{subject} is interrupted {after}."
+
+
+def _period(pairs: Sequence[Pair]) -> str:
+    """Describe when datagrams were lost, omitting times that only mark the ends of the evaluated period."""
+    earliest = min(pairs, key=_first_lost_s)
+    from_s, until_s = _first_lost_s(earliest), max(map(_last_lost_s, pairs))
+    if from_s >= until_s:
+        return f"at {phrases.format_time(from_s)}"
+    if all(pair.first_received() is None for pair in pairs):
+        return "at any time in the evaluated period"
+    recovers = all(pair.last_missing() != pair.last_evaluated() for pair in pairs)
+    if _starts_complete(earliest):
+        return phrases.window(from_s, until_s) if recovers else f"from {phrases.format_time(from_s)} onwards"
+    return (
+        f"until {phrases.format_time(until_s)}" if recovers else "during all or part of the evaluated period"
+    )
+
+
+def _first_lost_s(pair: Pair) -> float:
+    return pair.stream.sent_at(pair.first_missing() or 0)
+
+
+def _last_lost_s(pair: Pair) -> float:
+    return pair.stream.sent_at(pair.last_missing() or 0)
+
+
+def _separated_sides(selection: Selection, pairs: Sequence[Pair]) -> str:
+    """Name two sets of hosts that lose each other's traffic in both directions but not their own, if any."""
+    stream = pairs[0].stream
+    failed = {(pair.sender, pair.receiver) for pair in pairs}
+    evaluated = {
+        (pair.sender, pair.receiver)
+        for pair in selection.pairs
+        if (pair.stream.name, pair.stream.cast) == (stream.name, stream.cast)
+    }
+    far = {receiver for sender, receiver in failed if sender == pairs[0].sender}
+    near = {host for ends in evaluated for host in ends} - far
+    crossing = {ends for one in near for other in far for ends in ((one, other), (other, one))}
+    if failed != crossing or failed == evaluated:
+        return ""
+    small, large = sorted((near, far), key=len)
+    few, many = (phrases.listed(host for host in selection.hosts if host in side) for side in (small, large))
+    if len(small) == 1:
+        return f"between {few} and the other hosts ({many})"
+    return f"between two groups of hosts ({few}; {many})"
+
+
+def _stream(pair: Pair) -> str:
+    return f'{pair.stream.cast.value} traffic of stream "{pair.stream.name}"'
 
 
 def _starts_complete(pair: Pair) -> bool:
@@ -82,7 +133,7 @@ def _traffic(selection: Selection, pairs: Sequence[Pair]) -> str:
         and pair.receiver in receivers
         and (pair.sender, pair.receiver) not in failed
     }
-    traffic = f'{stream.cast.value} traffic of stream "{stream.name}"'
+    traffic = _stream(pairs[0])
     if not other_senders:
         return traffic
     senders = [pair.sender for pair in pairs]

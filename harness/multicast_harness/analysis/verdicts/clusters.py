@@ -8,13 +8,14 @@ from dataclasses import replace
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
 from multicast_harness.analysis.verdicts import phrases
+from multicast_harness.analysis.verdicts.delivery import LOST
 from multicast_harness.analysis.verdicts.finding import Finding, Violation
 from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.analysis.verdicts.pairs import Pair
 from multicast_harness.plan.types.model import Cast, ExpectCluster
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
-_STOPPED = "messages stopped arriving"
+_STOPPED = "lost in an established ring"
 
 
 def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
@@ -55,14 +56,33 @@ def _conclusion(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, first: Violation | None
 ) -> str:
     """State how the cluster failed and, if known, when it started to lose messages."""
-    at = phrases.format_time(expectation.at_s)
-    rings = (history.clusters.members(cluster.number, node, expectation.at_s) for node in cluster.hosts)
-    is_split = expectation.whole and any(set(members) != set(cluster.hosts) for members in rings)
-    state = f"is split at {at}" if is_split else f"is not in the expected state at {at}"
+    state = _state(history, expectation, cluster)
     if first is None or first.what != _STOPPED:
         return f'The cluster "{cluster.name}" {state}.'
     cast, after = first.pair.stream.cast.value, phrases.elapsed(first.at_s)
     return f'The cluster "{cluster.name}" starts losing {cast} messages after {after} and {state}.'
+
+
+def _state(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> str:
+    """Describe the first of ring membership, quorum and ring changes that contradicts the expectation."""
+    at_s, at = expectation.at_s, phrases.format_time(expectation.at_s)
+    rings = {node: history.clusters.members(cluster.number, node, at_s) for node in cluster.hosts}
+    is_whole = all(set(members) == set(cluster.hosts) for members in rings.values())
+    has_wrong_members = any(set(rings[node]) != set(members) for node, members in expectation.members or ())
+    if has_wrong_members or expectation.whole is (not is_whole):
+        if is_whole:
+            return f"has all of its nodes in one ring at {at}"
+        differently = has_wrong_members and _expects_split(expectation, cluster)
+        return f"is split {'differently than expected ' if differently else ''}at {at}"
+    quorate = [node for node, members in rings.items() if cluster.is_quorate(members)]
+    if expectation.quorate is not None and set(quorate) != set(expectation.quorate):
+        only = "only " if set(quorate) < set(expectation.quorate) else ""
+        return (
+            f"has quorum {only}on {phrases.listed(quorate)} at {at}" if quorate else f"has no quorum at {at}"
+        )
+    count = len(_changes(history, cluster, expectation.since_s, at_s))
+    formed = phrases.count(count, "new ring") if count else "no new ring"
+    return f"forms {formed} between {phrases.format_time(expectation.since_s)} and {at}"
 
 
 def _expects_split(expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
@@ -112,7 +132,7 @@ def _first_lost(history: History, cluster: PlanCorosync, at_s: float) -> Violati
                 pair = Pair(
                     stream=stream, sender=sender, receiver=receiver, parts=(), judged=flow.count - start
                 )
-                description = _STOPPED if start else "messages do not arrive"
+                description = _STOPPED if start else LOST
                 missing = row.count(0, lost, first_due(stream, at_s))
                 found.append((missing, Violation(pair=pair, number=number, arrived=False, what=description)))
     earliest_s = min((violation.at_s for _, violation in found), default=0.0)
@@ -203,11 +223,16 @@ def _describe_rings(rings: dict[str, tuple[str, ...]]) -> Iterator[str]:
     by_ring: dict[tuple[str, ...], list[str]] = {}
     for node, members in rings.items():
         by_ring.setdefault(members, []).append(node)
+    alone = [nodes[0] for members, nodes in by_ring.items() if len(nodes) == 1 and members == tuple(nodes)]
     for members, nodes in by_ring.items():
+        if nodes[0] in alone:
+            continue
         subject = f"{phrases.listed(nodes, most=9)} {'is' if len(nodes) == 1 else 'are'}"
         if not members:
             yield f"{subject} not in any ring"
         elif members == tuple(nodes):
-            yield f"{subject} in a separate ring"
+            yield f"{phrases.listed(nodes, most=9)} form one ring"
         else:
             yield f"{subject} in a ring with members {phrases.names(members)}"
+    if alone:
+        yield f"{phrases.listed(alone, most=9)} {'is' if len(alone) == 1 else 'are each'} alone in a ring"

@@ -13,7 +13,7 @@ from typing import assert_never
 
 from multicast_harness.analysis.explanation import Explanation
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Record
+from multicast_harness.analysis.observations.model import Record, TableUpdate
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.analysis.verdicts.delivery import evaluate_delivery, evaluate_matrix
 from multicast_harness.analysis.verdicts.finding import Finding, Violation
@@ -228,4 +228,6 @@ def _cause_of_tables(history: History, expectation: ExpectTables) -> str:
     change = history.switches.last_change(
         expectation.switch, expectation.at_s, evaluated_protocols(expectation)
     )
+    if isinstance(change, TableUpdate):
+        change = replace(change, port=history.plan.port_label(change.switch, change.port))
     return "" if change is None else phrases.change(change)

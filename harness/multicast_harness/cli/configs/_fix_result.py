@@ -22,7 +22,17 @@ class LabProof:
     assumptions: tuple[Assumption, ...] = ()
 
     def __str__(self) -> str:
-        return f"not run: {self.error}" if self.error else f"before {self.before}, after {self.after}"
+        if self.error:
+            return f"the fix could not be verified: {self.error}"
+        return f"the run without the fix {_outcome(self.before)}, and the run with it {_outcome(self.after)}"
+
+
+def _outcome(status: str) -> str:
+    """Convert a run's status to a predicate: ``passed``, ``was inconclusive``, ``did not finish (...)``."""
+    if status in {Status.PASSED.value, Status.FAILED.value}:
+        return status
+    _, has_error, error = status.partition(": ")
+    return f"did not finish ({error})" if has_error else f"was {status}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -16,6 +16,7 @@ from multicast_harness.engine.runner import backends
 from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.plan.build import build, build_all
 from multicast_harness.plan.types.model import Plan
+from multicast_harness.scenario._missing_files import describe_missing
 from multicast_harness.scenario.loader import SUFFIX, LoadedVariant, examine, files
 from multicast_harness.scenario.ownership import describe_skipped_files, is_scenario_file
 from multicast_harness.scenario.source import closest
@@ -156,7 +157,7 @@ def find_scenario_files(path: Path) -> Iterator[Path]:
 def _shipped(path: Path) -> Path:
     found = shipped.meant(path)
     if found is None:
-        raise click.UsageError(f"{path}: no such file or folder")
+        raise click.UsageError(f"{path}: {describe_missing(path)}")
     click.echo(f"{path} does not exist in the current folder; using the bundled copy: {found}", err=True)
     return found
 

@@ -129,7 +129,7 @@ KNOWN_CAUSES = (
     ),
     KnownCause(
         key="querier-of-other-family",
-        title="the only querier serves the other IP version (IGMP and MLD need separate queriers)",
+        title="the only querier serves the other IP version, but IGMP and MLD need separate queriers",
         command=_LISTEN,
         tells="the output lists IGMP queries and MLD queries separately",
         remedy="enable a querier for the cluster's IP version as well: IGMP for IPv4, MLD for IPv6",
@@ -223,11 +223,17 @@ KNOWN_CAUSES = (
     ),
     KnownCause(
         key="host-firewall-multicast",
-        title="a host's firewall drops multicast (probe or cluster traffic)",
+        title="a host's firewall drops the probe's or the cluster's multicast",
         command="iptables-save; nft list ruleset",
         at="on the nodes",
-        tells="look for a chain that has a DROP policy and no rule that accepts multicast",
-        remedy="allow multicast on every node: iptables -I INPUT -m addrtype --dst-type MULTICAST -j ACCEPT",
+        tells=(
+            "look for a rule that drops or rejects multicast, or for a DROP policy with no rule that accepts "
+            "multicast"
+        ),
+        remedy=(
+            "on every node, remove any rule that drops multicast, or accept multicast ahead of all other "
+            "rules: iptables -I INPUT -m addrtype --dst-type MULTICAST -j ACCEPT"
+        ),
         catalogue="host-firewall/drops-multicast",
     ),
     KnownCause(
@@ -312,7 +318,7 @@ KNOWN_CAUSES = (
     ),
     KnownCause(
         key="all-multicast-filtered",
-        title="the network does not forward any multicast (a provider filters it, or a switch drops it)",
+        title="the network does not forward any multicast, because a provider or a switch filters it",
         command="omping -M ipbc NODE...; " + _LISTEN,
         tells=(
             "if all multicast is filtered, the host receives no queries, reports or multicast datagrams "

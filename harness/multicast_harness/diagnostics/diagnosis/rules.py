@@ -209,7 +209,7 @@ RULES = (
     _rule(_FIREWALL, W.SUGGESTS, probes.find_node_not_receiving,
           "a host firewall affects only the node that it runs on"),
     _rule(_FIREWALL, W.FITS, hosts.find_possible_firewall_loss,
-          "an INPUT chain that drops by default blocks new multicast traffic"),
+          "a firewall rule or policy can drop multicast and still accept unicast"),
     _rule(_FIREWALL, W.SUGGESTS, probes.find_multicast_without_unicast,
           "links and switches do not drop unicast while forwarding multicast"),
     _rule(_FIREWALL, W.FITS, probes.find_unresponsive_peers,

@@ -21,6 +21,7 @@ from multicast_harness.reporting.text.colour import Painter
 from multicast_harness.scenario.source.duration import format_elapsed
 
 _INDENT = "    "
+_LEGEND = "(rows are senders, columns are receivers; # all arrived, + some arrived, . none arrived)"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -125,7 +126,7 @@ def _evidence(verdict: Verdict, painter: Painter) -> list[str]:
     """Return the reception matrix, and the path of the first wrong datagram or the last table change."""
     lines: list[str] = []
     if verdict.matrix is not None and verdict.matrix.wrong:
-        lines += grid.lines(verdict.matrix, painter.wrong)
+        lines += [*grid.lines(verdict.matrix, painter.wrong), _LEGEND]
     if (first := verdict.first_wrong) is not None:
         where = f"{first.sender} -> {first.receiver} at {format_time(first.at_s)}"
         lines.append(f"first wrong datagram: {where}, {first.what}")

@@ -83,5 +83,5 @@ def cluster_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateCha
                 text=f"switch {name} to unicast (transport udpu)",
                 risk=Risk.MUCH,
                 changes=(((*place, "transport"), "udpu"),),
-                about=f"every message is sent {count - 1} times{more}",
+                about=f"each node then sends a separate copy of every message to each peer{more}",
             )

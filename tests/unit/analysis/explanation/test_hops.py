@@ -131,7 +131,7 @@ def test_a_cable_that_is_down_names_the_step():
     steps = link_steps(20.0)
     found = explained(replace(CHAIN, actions=steps), BOTH_FLOOD, at_s=30.0)
     assert only_stop(found, HopKind.CABLE).why == (
-        'the link sw1:p9 - sw2:p9 has been down since 20.0 s ("link sw1:p9 - sw2:p9 down", line 14)'
+        "the link sw1:p9 - sw2:p9 has been down since 20.0 s (line 14)"
     )
 
 

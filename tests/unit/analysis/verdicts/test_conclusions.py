@@ -21,16 +21,28 @@ def verdict_of(fate, *records, loss=0.0):
     ("fate", "conclusion"),
     [
         (before(20), "stops reaching n1, n2 and n3 after 20 s."),
-        (nothing, "does not reach n1, n2 and n3 from 0.0 s to 59.0 s."),
+        (nothing, "does not reach n1, n2 and n3 at any time in the evaluated period."),
         (lambda s, r, n: r != "n2" or not 10 <= n < 20, "does not reach n2 from 10.0 s to 19.0 s."),
         (lambda s, r, n: (s, r, n) != ("n1", "n2", 7), "from n1 does not reach n2 at 7.0 s."),
-        (lambda s, r, n: r != "n2" or n not in {5, 9}, "to n2 suffers packet loss after 5 s."),
-        (lambda s, r, n: r != "n2" or n not in {0, 9}, "to n2 suffers packet loss from 0.0 s to 9.0 s."),
+        (
+            lambda s, r, n: r != "n2" or n not in {5, 9},
+            "to n2 suffers recurring packet loss, starting after 5 s.",
+        ),
+        (lambda s, r, n: r != "n2" or n not in {0, 9}, "to n2 suffers recurring packet loss until 9.0 s."),
         (lambda s, r, n: r != "n2" or n < 20 or (s == "n1" and n > 30), "to n2 is interrupted after 20 s."),
         (
             lambda s, r, n: "n3" not in {s, r} or n < 20,
-            "from some senders stops reaching n1, n2 and n3 after 20 s.",
+            "stops flowing between n3 and the other hosts (n1 and n2) after 20 s.",
         ),
+        (
+            lambda s, r, n: "n1" not in {s, r},
+            "does not flow between n1 and the other hosts (n2 and n3) at any time in the evaluated period.",
+        ),
+        (
+            lambda s, r, n: {s, r} != {"n1", "n2"} or n < 20,
+            "from n1 and n2 stops reaching n1 and n2 after 20 s.",
+        ),
+        (lambda s, r, n: r != "n2" or n >= 20, "does not reach n2 until 19.0 s."),
     ],
 )
 def test_the_pattern_of_losses(fate, conclusion):
