@@ -10,7 +10,7 @@ speed: 30
 duration: 300s
 network:
   subnet: 10.50.50.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     stock-2930f:  # ProCurve or ArubaOS-Switch (HP)
       profile: hp-procurve-data-driven
       vlans: {50: {snooping: on, querier: off}}

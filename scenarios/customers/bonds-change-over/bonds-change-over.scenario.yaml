@@ -10,7 +10,7 @@ speed: 30
 duration: 250s
 network:
   subnet: 10.70.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     dock-a:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {70: {address: 10.70.0.2}}

@@ -10,7 +10,7 @@ speed: 100
 duration: 400s
 network:
   subnet: 10.71.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     hall-a:  # H3C or HPE Comware
       profile: comware
       vlans: {71: {snooping: on, unregistered: router-ports}}

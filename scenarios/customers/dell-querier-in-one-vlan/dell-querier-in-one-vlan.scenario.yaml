@@ -10,7 +10,7 @@ speed: 100
 duration: 400s
 network:
   subnet: 10.60.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     row1-top:  # Dell OS9 (Force10)
       profile: dell-force10
       vlans: {60: {snooping: on, unregistered: router-ports, address: 10.60.0.2}}

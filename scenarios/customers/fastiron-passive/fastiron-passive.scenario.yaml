@@ -10,7 +10,7 @@ speed: 100
 duration: 300s
 network:
   subnet: 10.70.70.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     mill-icx:  # FastIron (Brocade and Ruckus ICX, FCX)
       profile: brocade-icx
       vlans: {70: {snooping: on, querier: off}}

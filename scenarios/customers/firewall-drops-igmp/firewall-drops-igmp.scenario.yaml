@@ -10,7 +10,7 @@ speed: 100
 duration: 400s
 network:
   subnet: 10.90.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     nx-mail:  # Cisco NX-OS
       profile: cisco-nxos
       vlans: {90: {querier: {address: 10.90.0.2}}}

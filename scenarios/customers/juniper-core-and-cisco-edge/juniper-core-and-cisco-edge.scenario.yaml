@@ -10,7 +10,7 @@ speed: 100
 duration: 400s
 network:
   subnet: 172.16.52.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     core:  # Juniper Junos with ELS
       profile: juniper-els
       vlans: {52: {name: replication, snooping: on, querier: {address: 172.16.52.1, query_interval: 300s}}}

@@ -12,7 +12,7 @@ speed: 100
 duration: 400s
 network:
   subnet: 192.168.50.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     cellar-icx:  # FastIron (Brocade and Ruckus ICX, FCX)
       profile: brocade-icx
       vlans: {1: {snooping: on, querier: off, address: 192.168.50.2}}

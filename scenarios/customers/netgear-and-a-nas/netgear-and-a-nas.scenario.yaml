@@ -10,7 +10,7 @@ speed: 100
 duration: 400s
 network:
   subnet: 10.80.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     studio-m4300:  # FASTPATH (Netgear M-series, EdgeSwitch, EFOS)
       profile: netgear-m4300
       vlans: {80: {snooping: on, querier: {address: 0.0.0.0}}}

@@ -10,7 +10,7 @@ speed: 100
 duration: 300s
 network:
   subnet: 10.60.210.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     vault-n5k:  # Cisco NX-OS
       profile: cisco-nxos
       vlans: {210: {}}

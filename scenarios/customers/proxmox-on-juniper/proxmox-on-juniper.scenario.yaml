@@ -10,7 +10,7 @@ speed: 100
 duration: 400s
 network:
   subnet: 10.44.0.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     sw-rack1:  # Juniper Junos
       profile: juniper-ex
       vlans: {44: {name: cluster, snooping: on, address: 10.44.0.2}}

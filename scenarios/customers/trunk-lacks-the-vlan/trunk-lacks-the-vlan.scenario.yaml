@@ -10,7 +10,7 @@ speed: 100
 duration: 120s
 network:
   subnet: 10.40.44.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     yard-core:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {44: {querier: {address: 10.40.44.2}}}

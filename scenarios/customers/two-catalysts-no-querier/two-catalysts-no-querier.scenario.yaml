@@ -11,7 +11,7 @@ speed: 100
 duration: 300s
 network:
   subnet: 10.30.60.0/24
-  switches:  # read from the configurations, and written anew when they are imported again
+  switches:  # imported from the configurations; updated when you run mcast import again
     hall-east:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {60: {}}

@@ -58,6 +58,7 @@ from multicast_harness.ingest.draft.nodes import (
     node_name,
 )
 from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
+from multicast_harness.ingest.draft.static_ports import Neighbours, neighbours
 from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.ingest.draft.uplinks import is_host, uplink
 from multicast_harness.ingest.draft.vlan import cluster_vlan
@@ -241,21 +242,37 @@ class _Placement:
 
     def outline(self, drafted: Draft) -> Draft:
         """Return the nodes, links and host bridges of a draft without port names."""
-        placed = [attach_to_bridge(node, self._ways[node.name]) for node in self._attach(None)[0]]
-        between_switches = links(self._devices, self._vlan, self._cables, index=self._index)
+        nodes = self._attach(None)[0]
+        placed = [attach_to_bridge(node, self._ways[node.name]) for node in nodes]
+        joined = tuple(links(self._devices, self._vlan, self._cables, index=self._index))
+        seen = [(node, (bridge or node).name) for node, (_, bridge, _) in zip(nodes, placed, strict=True)]
+        ends = switch_link_ends(self._devices, self._cables, index=self._index)
+        there = neighbours(self._vlan, seen, self._spots, ends, joined)
+        physical = (
+            switch for switch in drafted.switches if switch.name in self._switches or not switch.is_read
+        )
         return replace(
             drafted,
             switches=(
-                *(
-                    switch
-                    for switch in drafted.switches
-                    if switch.name in self._switches or not switch.is_read
-                ),
+                *(self._by_neighbour(switch, there.get(switch.name, {})) for switch in physical),
                 *(bridge for _, bridge, _ in placed if bridge is not None),
             ),
             nodes=tuple(node for node, _, _ in placed),
-            links=(*between_switches, *(link for _, _, link in placed if link is not None)),
+            links=(*joined, *(link for _, _, link in placed if link is not None)),
         )
+
+    def _by_neighbour(self, switch: DraftSwitch, there: Neighbours) -> DraftSwitch:
+        """Return a switch whose per-port settings in the cluster's VLAN name neighbours instead of ports."""
+        if not there:
+            return switch
+        named = vlan_settings(self._devices[switch.name], self._vlan, there)
+        named.pop("address", None)
+        vlans = switch.settings.get("vlans")
+        if not isinstance(vlans, Mapping):
+            return replace(switch, settings={**switch.settings, **named})
+        own = vlans.get(str(self._vlan))
+        changed = {str(self._vlan): {**own, **named}} if isinstance(own, Mapping) else {}
+        return replace(switch, settings={**switch.settings, "vlans": {**vlans, **changed}})
 
     def _attachment_points(self, node: NodeIdentity) -> tuple[AttachmentPoint, ...]:
         found = find_attachment_points(self._devices, self._cables, self._vlan, node, index=self._index)

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
-from multicast_harness.ingest.configs.base.model import Device, Groups
+from multicast_harness.ingest.configs.base.model import Device, Groups, Port
 from multicast_harness.ingest.configs.base.ports import parse_port_list
 from multicast_harness.ingest.configs.switches.interfaces import is_group
-from multicast_harness.ingest.draft.model import ScenarioValue
+from multicast_harness.ingest.draft.attachment_points import AttachmentPoint
+from multicast_harness.ingest.draft.bridges import connected_switches
+from multicast_harness.ingest.draft.links import SwitchLinkEnd
+from multicast_harness.ingest.draft.model import DraftLink, DraftNode, ScenarioValue
 from multicast_harness.ingest.draft.names import find_port
 
 _LISTS = {"router_ports": "router_ports", "fast_leave_ports": "fast_leave_ports"}
@@ -15,6 +18,31 @@ _GROUPS = "static_groups"
 Neighbours = Mapping[str, str]
 """Maps the port names of a switch to the names that a scenario uses: a port, its LAG or its neighbour."""
 NO_NEIGHBOURS: Neighbours = {}
+
+
+def neighbours(
+    vlan: int | None,
+    nodes: Iterable[tuple[DraftNode, str]],
+    spots: Mapping[str, Sequence[AttachmentPoint]],
+    ends: Iterable[SwitchLinkEnd],
+    links: Iterable[DraftLink],
+) -> dict[str, dict[str, str]]:
+    """Return, for each switch, the devices connected to its ports in the cluster's VLAN.
+
+    ``nodes`` pairs each node with the name under which the switches see it. ``ends`` are the ends of the
+    links between switches, and ``links`` are the links in the draft.
+    """
+    found: dict[str, dict[str, str]] = {}
+    for node, name in nodes:
+        places = spots[node.name] if node.bond else spots[node.name][:1]
+        for place in places if node.vlan == vlan else ():
+            if place.switch in connected_switches(node):
+                _enter(found, place.switch, (place.port, place.lag), name)
+    lacking = {frozenset(link.between) for link in links if link.vlans is not None and vlan not in link.vlans}
+    for end in ends:
+        if end.port is not None and frozenset((end.switch, end.other)) not in lacking:
+            _enter(found, end.switch, (end.port,), end.other)
+    return found
 
 
 def per_port_settings(
@@ -58,6 +86,12 @@ def restrict_to_devices(
 
 def _among(ports: ScenarioValue, names: Collection[str]) -> tuple[ScenarioValue, ...]:
     return tuple(name for name in ports if name in names) if isinstance(ports, tuple) else ()
+
+
+def _enter(found: dict[str, dict[str, str]], switch: str, ports: Iterable[Port | None], name: str) -> None:
+    for port in ports:
+        for called in (port.name, port.lag, *port.members) if port is not None else ():
+            found.setdefault(switch, {}).setdefault(called, name)
 
 
 def _called(device: Device, ports: Iterable[str], there: Neighbours) -> tuple[str, ...]:

@@ -290,3 +290,11 @@ def test_reimporting_one_file_keeps_the_network(layout, name):
     files = site(layout)
     network = imported(**files)["network"]
     assert imported(**{name: files[name]})["network"] == network
+
+
+def test_a_scenario_with_numbered_ports_keeps_its_router_ports():
+    files = site(AWARE)
+    files["core__cfg"] += "ip igmp snooping vlan 44 mrouter interface Gi1/0/2\n"
+    SCENARIO.write_text(EARLIER_DRAFT + 'timeline:\n  - {at: 9s, link_down: "core:p1"}\n', encoding="utf-8")
+    core = imported(**files)["network"]["switches"]["core"]
+    assert (core["vlans"]["44"]["router_ports"], "ports" in core) == (["n2-vmbr0"], False)
