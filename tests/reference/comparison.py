@@ -71,8 +71,10 @@ def _add_guests(scenario: dict, network: Network, vlan: int) -> bool:
             bridge = f"pve{number}-{networks.guest_bridge(host, vlan)}"
             if bridge not in bridges:
                 return False
-            has_vlans = host.layout != "plain" and "vlans" in bridges[bridge]
-            tag = {"vlan": networks.guest_vlan(host, vlan)} if has_vlans else {}
+            own = networks.guest_vlan(host, vlan)
+            if host.layout == "plain":  # the guest is untagged, like its host
+                own = devices["nodes"][f"pve{number}"].get("vlan")
+            tag = {"vlan": own} if own and "vlans" in bridges[bridge] else {}
             guests[networks.guest_name(number, vlan)] = {"on": bridge, **tag}
     devices["nodes"] |= guests
     return True
