@@ -33,7 +33,16 @@ def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
     if not why:
         return None
     cause = root_causes(case.scene, [why])
-    return Hop(kind=HopKind.SWITCH, device=came_in.device, port=port, passes=False, why=str(why), cause=cause)
+    because = (f"{came_in.device} applies this filter regardless of its forwarding tables",)
+    return Hop(
+        kind=HopKind.SWITCH,
+        device=came_in.device,
+        port=port,
+        passes=False,
+        why=str(why),
+        because=because,
+        cause=cause,
+    )
 
 
 def _source_port(case: TracedDatagram) -> int:
