@@ -18,7 +18,8 @@ network:
         GigabitEthernet1/0/1: {vlan: 70, lines: {port: "dock-a.cfg:22", vlan: "dock-a.cfg:24"}}
         GigabitEthernet1/0/2: {vlan: 70, lines: {port: "dock-a.cfg:28", vlan: "dock-a.cfg:30"}}
         GigabitEthernet1/0/3: {vlan: 70, lines: {port: "dock-a.cfg:34", vlan: "dock-a.cfg:36"}}
-        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,70", lines: {port: "dock-a.cfg:45", mode: "dock-a.cfg:48", vlans: "dock-a.cfg:47"}}
+        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,70",
+          lines: {port: "dock-a.cfg:45", mode: "dock-a.cfg:48", vlans: "dock-a.cfg:47"}}
     dock-b:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {70: {address: 10.70.0.3}}
@@ -26,28 +27,29 @@ network:
         GigabitEthernet1/0/1: {vlan: 70, lines: {port: "dock-b.cfg:22", vlan: "dock-b.cfg:24"}}
         GigabitEthernet1/0/2: {vlan: 70, lines: {port: "dock-b.cfg:28", vlan: "dock-b.cfg:30"}}
         GigabitEthernet1/0/3: {vlan: 70, lines: {port: "dock-b.cfg:34", vlan: "dock-b.cfg:36"}}
-        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,70", lines: {port: "dock-b.cfg:45", mode: "dock-b.cfg:48", vlans: "dock-b.cfg:47"}}
+        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,70",
+          lines: {port: "dock-b.cfg:45", mode: "dock-b.cfg:48", vlans: "dock-b.cfg:47"}}
     ferry1-vmbr0:  # /etc/network/interfaces of ifupdown
       profile: linux-bridge
       ports:
         bond0: {lines: {port: "ferry1.interfaces:19"}}
-      bond: {mode: active-backup, on: ["dock-a:GigabitEthernet1/0/1", "dock-b:GigabitEthernet1/0/1"]}  # Gi1/0/1 of both: ferry1
+      bond: {mode: active-backup, on: ["dock-a:GigabitEthernet1/0/1", "dock-b:GigabitEthernet1/0/1"]}  # ferry1
     ferry2-vmbr0:  # /etc/network/interfaces of ifupdown
       profile: linux-bridge
       ports:
         bond0: {lines: {port: "ferry2.interfaces:19"}}
-      bond: {mode: active-backup, on: ["dock-a:GigabitEthernet1/0/2", "dock-b:GigabitEthernet1/0/2"]}  # Gi1/0/2 of both: ferry2
+      bond: {mode: active-backup, on: ["dock-a:GigabitEthernet1/0/2", "dock-b:GigabitEthernet1/0/2"]}  # ferry2
     ferry3-vmbr0:  # /etc/network/interfaces of ifupdown
       profile: linux-bridge
       ports:
         bond0: {lines: {port: "ferry3.interfaces:19"}}
-      bond: {mode: active-backup, on: ["dock-a:GigabitEthernet1/0/3", "dock-b:GigabitEthernet1/0/3"]}  # Gi1/0/3 of both: ferry3
+      bond: {mode: active-backup, on: ["dock-a:GigabitEthernet1/0/3", "dock-b:GigabitEthernet1/0/3"]}  # ferry3
   nodes:
     ferry1: {on: ferry1-vmbr0, address: 10.70.0.11}  # behind its own bridge vmbr0
     ferry2: {on: ferry2-vmbr0, address: 10.70.0.12}  # behind its own bridge vmbr0
     ferry3: {on: ferry3-vmbr0, address: 10.70.0.13}  # behind its own bridge vmbr0
   links:
-    - ["dock-a:TenGigabitEthernet1/1/1", "dock-b:TenGigabitEthernet1/1/1"]  # TenGigabitEthernet1/1/1 of dock-a: dock-b Te1/1/1
+    - ["dock-a:TenGigabitEthernet1/1/1", "dock-b:TenGigabitEthernet1/1/1"]  # dock-b Te1/1/1
 traffic:
   totem: {group: 239.192.3.20, rate: 1/s}
 timeline:

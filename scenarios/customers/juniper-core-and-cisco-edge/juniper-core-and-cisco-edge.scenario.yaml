@@ -16,31 +16,35 @@ network:
       vlans: {52: {name: replication, snooping: on, querier: {address: 172.16.52.1, query_interval: 300s}}}
       ports:
         ge-0/0/0: {vlan: 52, lines: {port: "core-ex4300.conf:22", vlan: "core-ex4300.conf:27"}}
-        ge-0/0/46: {mode: trunk, native: none, vlans: "10,52", lines: {port: "core-ex4300.conf:33", mode: "core-ex4300.conf:36", vlans: "core-ex4300.conf:38"}}
-        ge-0/0/47: {mode: trunk, native: none, vlans: "10,52", lines: {port: "core-ex4300.conf:44", mode: "core-ex4300.conf:47", vlans: "core-ex4300.conf:49"}}
+        ge-0/0/46: {mode: trunk, native: none, vlans: "10,52",
+          lines: {port: "core-ex4300.conf:33", mode: "core-ex4300.conf:36", vlans: "core-ex4300.conf:38"}}
+        ge-0/0/47: {mode: trunk, native: none, vlans: "10,52",
+          lines: {port: "core-ex4300.conf:44", mode: "core-ex4300.conf:47", vlans: "core-ex4300.conf:49"}}
     edge-north:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {52: {}}
       ports:
         GigabitEthernet1/0/1: {vlan: 52, lines: {port: "edge-north.cfg:26", vlan: "edge-north.cfg:28"}}
         GigabitEthernet1/0/2: {vlan: 52, lines: {port: "edge-north.cfg:32", vlan: "edge-north.cfg:34"}}
-        GigabitEthernet1/0/48: {mode: trunk, vlans: "10,52", lines: {port: "edge-north.cfg:44", mode: "edge-north.cfg:47", vlans: "edge-north.cfg:46"}}
+        GigabitEthernet1/0/48: {mode: trunk, vlans: "10,52",
+          lines: {port: "edge-north.cfg:44", mode: "edge-north.cfg:47", vlans: "edge-north.cfg:46"}}
     edge-south:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {52: {}}
       ports:
         GigabitEthernet1/0/1: {vlan: 52, lines: {port: "edge-south.cfg:26", vlan: "edge-south.cfg:28"}}
         GigabitEthernet1/0/2: {vlan: 52, lines: {port: "edge-south.cfg:32", vlan: "edge-south.cfg:34"}}
-        GigabitEthernet1/0/48: {mode: trunk, vlans: "10,52", lines: {port: "edge-south.cfg:44", mode: "edge-south.cfg:47", vlans: "edge-south.cfg:46"}}
+        GigabitEthernet1/0/48: {mode: trunk, vlans: "10,52",
+          lines: {port: "edge-south.cfg:44", mode: "edge-south.cfg:47", vlans: "edge-south.cfg:46"}}
   nodes:
-    store1: {on: "core:ge-0/0/0", address: 172.16.52.11}  # ge-0/0/0 of core: store1 eth1
-    store2: {on: "edge-north:GigabitEthernet1/0/1", address: 172.16.52.12}  # GigabitEthernet1/0/1 of edge-north: store2 eth1
-    store3: {on: "edge-north:GigabitEthernet1/0/2", address: 172.16.52.13}  # GigabitEthernet1/0/2 of edge-north: store3 eth1
-    store4: {on: "edge-south:GigabitEthernet1/0/1", address: 172.16.52.14}  # GigabitEthernet1/0/1 of edge-south: store4 eth1
-    store5: {on: "edge-south:GigabitEthernet1/0/2", address: 172.16.52.15}  # GigabitEthernet1/0/2 of edge-south: store5 eth1
+    store1: {on: "core:ge-0/0/0", address: 172.16.52.11}  # store1 eth1
+    store2: {on: "edge-north:GigabitEthernet1/0/1", address: 172.16.52.12}  # store2 eth1
+    store3: {on: "edge-north:GigabitEthernet1/0/2", address: 172.16.52.13}  # store3 eth1
+    store4: {on: "edge-south:GigabitEthernet1/0/1", address: 172.16.52.14}  # store4 eth1
+    store5: {on: "edge-south:GigabitEthernet1/0/2", address: 172.16.52.15}  # store5 eth1
   links:
-    - ["core:ge-0/0/46", "edge-north:GigabitEthernet1/0/48"]  # ge-0/0/46 of core: edge-north Gi1/0/48
-    - ["core:ge-0/0/47", "edge-south:GigabitEthernet1/0/48"]  # ge-0/0/47 of core: edge-south Gi1/0/48
+    - ["core:ge-0/0/46", "edge-north:GigabitEthernet1/0/48"]  # edge-north Gi1/0/48
+    - ["core:ge-0/0/47", "edge-south:GigabitEthernet1/0/48"]  # edge-south Gi1/0/48
 traffic:
   totem: {group: 239.192.3.20, port: 5405, rate: 1/s}
 variants:

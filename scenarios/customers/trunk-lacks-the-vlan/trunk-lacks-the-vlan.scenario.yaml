@@ -17,19 +17,21 @@ network:
       ports:
         GigabitEthernet1/0/1: {vlan: 44, lines: {port: "yard-core.cfg:43", vlan: "yard-core.cfg:45"}}
         GigabitEthernet1/0/2: {vlan: 44, lines: {port: "yard-core.cfg:49", vlan: "yard-core.cfg:51"}}
-        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,20,44", lines: {port: "yard-core.cfg:79", mode: "yard-core.cfg:82", vlans: "yard-core.cfg:81"}}
+        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,20,44",
+          lines: {port: "yard-core.cfg:79", mode: "yard-core.cfg:82", vlans: "yard-core.cfg:81"}}
     yard-leaf:  # Arista EOS
       profile: arista
       vlans: {44: {}}
       ports:
         Ethernet1: {vlan: 44, lines: {port: "yard-leaf.cfg:26", vlan: "yard-leaf.cfg:28"}}
         Ethernet2: {vlan: 44, lines: {port: "yard-leaf.cfg:31", vlan: "yard-leaf.cfg:33"}}
-        Ethernet48: {mode: trunk, vlans: "10,20", lines: {port: "yard-leaf.cfg:54", mode: "yard-leaf.cfg:57", vlans: "yard-leaf.cfg:56"}}
+        Ethernet48: {mode: trunk, vlans: "10,20",
+          lines: {port: "yard-leaf.cfg:54", mode: "yard-leaf.cfg:57", vlans: "yard-leaf.cfg:56"}}
   nodes:
-    crane3: {on: "yard-core:GigabitEthernet1/0/1", address: 10.40.44.13}  # GigabitEthernet1/0/1 of yard-core: crane3 eth1
-    crane4: {on: "yard-core:GigabitEthernet1/0/2", address: 10.40.44.14}  # GigabitEthernet1/0/2 of yard-core: crane4 eth1
-    crane1: {on: "yard-leaf:Ethernet1", address: 10.40.44.11}  # Ethernet1 of yard-leaf: crane1 eth1
-    crane2: {on: "yard-leaf:Ethernet2", address: 10.40.44.12}  # Ethernet2 of yard-leaf: crane2 eth1
+    crane3: {on: "yard-core:GigabitEthernet1/0/1", address: 10.40.44.13}  # crane3 eth1
+    crane4: {on: "yard-core:GigabitEthernet1/0/2", address: 10.40.44.14}  # crane4 eth1
+    crane1: {on: "yard-leaf:Ethernet1", address: 10.40.44.11}  # crane1 eth1
+    crane2: {on: "yard-leaf:Ethernet2", address: 10.40.44.12}  # crane2 eth1
   links:
     - ["yard-core:TenGigabitEthernet1/1/1", "yard-leaf:Ethernet48"]  # Ethernet48 of yard-leaf does not carry VLAN 44
 traffic:

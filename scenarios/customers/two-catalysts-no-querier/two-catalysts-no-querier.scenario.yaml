@@ -18,21 +18,23 @@ network:
       ports:
         GigabitEthernet1/0/1: {vlan: 60, lines: {port: "hall-east.cfg:41", vlan: "hall-east.cfg:43"}}
         GigabitEthernet1/0/2: {vlan: 60, lines: {port: "hall-east.cfg:47", vlan: "hall-east.cfg:49"}}
-        GigabitEthernet1/0/24: {mode: trunk, vlans: "10,60,99", lines: {port: "hall-east.cfg:122", mode: "hall-east.cfg:125", vlans: "hall-east.cfg:124"}}
+        GigabitEthernet1/0/24: {mode: trunk, vlans: "10,60,99",
+          lines: {port: "hall-east.cfg:122", mode: "hall-east.cfg:125", vlans: "hall-east.cfg:124"}}
     hall-west:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {60: {}}
       ports:
         GigabitEthernet1/0/1: {vlan: 60, lines: {port: "hall-west.cfg:41", vlan: "hall-west.cfg:43"}}
         GigabitEthernet1/0/2: {vlan: 60, lines: {port: "hall-west.cfg:47", vlan: "hall-west.cfg:49"}}
-        GigabitEthernet1/0/24: {mode: trunk, vlans: "10,60,99", lines: {port: "hall-west.cfg:119", mode: "hall-west.cfg:122", vlans: "hall-west.cfg:121"}}
+        GigabitEthernet1/0/24: {mode: trunk, vlans: "10,60,99",
+          lines: {port: "hall-west.cfg:119", mode: "hall-west.cfg:122", vlans: "hall-west.cfg:121"}}
   nodes:
-    kite1: {on: "hall-east:GigabitEthernet1/0/1", address: 10.30.60.11}  # GigabitEthernet1/0/1 of hall-east: kite1 eth1
-    kite2: {on: "hall-east:GigabitEthernet1/0/2", address: 10.30.60.12}  # GigabitEthernet1/0/2 of hall-east: kite2 eth1
-    kite3: {on: "hall-west:GigabitEthernet1/0/1", address: 10.30.60.13}  # GigabitEthernet1/0/1 of hall-west: kite3 eth1
-    kite4: {on: "hall-west:GigabitEthernet1/0/2", address: 10.30.60.14}  # GigabitEthernet1/0/2 of hall-west: kite4 eth1
+    kite1: {on: "hall-east:GigabitEthernet1/0/1", address: 10.30.60.11}  # kite1 eth1
+    kite2: {on: "hall-east:GigabitEthernet1/0/2", address: 10.30.60.12}  # kite2 eth1
+    kite3: {on: "hall-west:GigabitEthernet1/0/1", address: 10.30.60.13}  # kite3 eth1
+    kite4: {on: "hall-west:GigabitEthernet1/0/2", address: 10.30.60.14}  # kite4 eth1
   links:
-    - ["hall-east:GigabitEthernet1/0/24", "hall-west:GigabitEthernet1/0/24"]  # GigabitEthernet1/0/24 of hall-east: hall-west Gi1/0/24
+    - ["hall-east:GigabitEthernet1/0/24", "hall-west:GigabitEthernet1/0/24"]  # hall-west Gi1/0/24
 traffic:
   ring:
     corosync: all

@@ -18,6 +18,7 @@ _WORDS = frozenset({"on", "off", "yes", "no", "true", "false", "null", "y", "n"}
 _NUMBER = re.compile(r"[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?|0[xo][\da-f]+|\.inf|\.nan", re.IGNORECASE)
 _WHOLE_NUMBER = re.compile(r"0|[1-9][0-9]{0,9}")
 _TABLES = frozenset({"vlans", "ports", "acls"})
+_WIDTH = 120
 _TRAFFIC = "totem"
 _FAILOVER_AT = "300s"
 _SPEED = 100
@@ -111,12 +112,29 @@ def _setting_lines(key: str, value: ScenarioValue) -> Iterator[str]:
 
 
 def _table_lines(name: str, entry: ScenarioValue) -> Iterator[str]:
-    """Yield a VLAN or a port on one line, or an ACL with one line for each of its entries."""
+    """Yield a VLAN or a port in flow style, or an ACL with one line for each of its entries."""
     if isinstance(entry, tuple) and entry:
         yield f"        {_key(name)}:"
         yield from (f"          - {_flow(item)}" for item in entry)
     else:
-        yield f"        {_key(name)}: {_flow(entry)}"
+        yield from _wrapped(f"        {_key(name)}: {_flow(entry)}")
+
+
+def _wrapped(line: str) -> Iterator[str]:
+    """Move the source lines of a long entry to continuation lines, which flow style permits."""
+    settings, key, cited = line.rpartition(", lines: {")
+    if len(line) <= _WIDTH or not key:
+        yield line
+        return
+    yield f"{settings},"
+    current, *others = re.split(r'(?<=\d"), ', f"          lines: {{{cited}")
+    for item in others:
+        if len(f"{current}, {item},") > _WIDTH:
+            yield f"{current},"
+            current = f"            {item}"
+        else:
+            current += f", {item}"
+    yield current
 
 
 def _nodes(nodes: tuple[DraftNode, ...]) -> Iterator[str]:

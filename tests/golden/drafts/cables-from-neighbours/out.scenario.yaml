@@ -28,19 +28,23 @@ network:
       vlans: {44: {name: cluster}}
       ports:
         ge-0/0/3: {vlan: 44, lines: {port: "cellar.txt:5", vlan: "cellar.txt:6"}}
-        ge-0/0/47: {mode: trunk, native: none, vlans: 44, lines: {port: "cellar.txt:7", mode: "cellar.txt:7", vlans: "cellar.txt:8"}}
+        ge-0/0/47: {mode: trunk, native: none, vlans: 44,
+          lines: {port: "cellar.txt:7", mode: "cellar.txt:7", vlans: "cellar.txt:8"}}
     edge-north-01:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {44: {address: 10.44.0.2}}
       ports:
         GigabitEthernet1/0/1: {vlan: 44, lines: {port: "edge-north-01.txt:6", vlan: "edge-north-01.txt:8"}}
-        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,44", lines: {port: "edge-north-01.txt:13", mode: "edge-north-01.txt:16", vlans: "edge-north-01.txt:15"}}
-        TenGigabitEthernet1/1/2: {mode: trunk, vlans: 10, lines: {port: "edge-north-01.txt:17", mode: "edge-north-01.txt:19", vlans: "edge-north-01.txt:18"}}
+        TenGigabitEthernet1/1/1: {mode: trunk, vlans: "10,44",
+          lines: {port: "edge-north-01.txt:13", mode: "edge-north-01.txt:16", vlans: "edge-north-01.txt:15"}}
+        TenGigabitEthernet1/1/2: {mode: trunk, vlans: 10,
+          lines: {port: "edge-north-01.txt:17", mode: "edge-north-01.txt:19", vlans: "edge-north-01.txt:18"}}
     spine:  # Cisco NX-OS
       profile: cisco-nxos
       vlans: {44: {}}
       ports:
-        Ethernet1/1: {mode: trunk, vlans: "10,44", lines: {port: "spine.cfg:6", mode: "spine.cfg:7", vlans: "spine.cfg:8"}}
+        Ethernet1/1: {mode: trunk, vlans: "10,44",
+          lines: {port: "spine.cfg:6", mode: "spine.cfg:7", vlans: "spine.cfg:8"}}
         Ethernet1/2: {mode: trunk, lines: {port: "spine.cfg:9", mode: "spine.cfg:10"}}
   nodes:
     kite1: {on: "edge-north-01:GigabitEthernet1/0/1", address: 10.44.0.11}  # edge-north-01 Gi1/0/1: neighbour kite1 (edge-north-01.txt:29)

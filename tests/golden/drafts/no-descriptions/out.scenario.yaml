@@ -13,7 +13,8 @@ network:
       profile: cisco-catalyst
       vlans: {20: {snooping: off}}
       ports:
-        GigabitEthernet0/24: {mode: trunk, vlans: 10, lines: {port: "left.cfg:10", mode: "left.cfg:12", vlans: "left.cfg:13"}}
+        GigabitEthernet0/24: {mode: trunk, vlans: 10,
+          lines: {port: "left.cfg:10", mode: "left.cfg:12", vlans: "left.cfg:13"}}
     right:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {20: {querier: {address: 10.20.0.9}}}

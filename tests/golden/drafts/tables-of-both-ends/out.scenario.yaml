@@ -19,7 +19,8 @@ network:
       ports:
         5: {vlan: 90, lines: {vlan: "office-2930.txt:19", port: "office-2930.txt:19"}}
         6: {vlan: 90, lines: {vlan: "office-2930.txt:19", port: "office-2930.txt:19"}}
-        Trk1: {members: ["25", "26"], lacp: active, lines: {port: "office-2930.txt:9", members: "office-2930.txt:9", lacp: "office-2930.txt:9"}}
+        Trk1: {members: ["25", "26"], lacp: active,
+          lines: {port: "office-2930.txt:9", members: "office-2930.txt:9", lacp: "office-2930.txt:9"}}
     serverraum-5130:  # H3C or HPE Comware
       profile: comware
       vlans: {90: {snooping: on, querier: {address: 192.168.90.2}}}

@@ -13,7 +13,8 @@ network:
       vlans: {44: {}}
       ports:
         GigabitEthernet0/1: {vlan: 44, lines: {port: "a.cfg:7", vlan: "a.cfg:9"}}
-        GigabitEthernet0/24: {mode: trunk, vlans: "20,44", lines: {port: "a.cfg:11", mode: "a.cfg:14", vlans: "a.cfg:13"}}
+        GigabitEthernet0/24: {mode: trunk, vlans: "20,44",
+          lines: {port: "a.cfg:11", mode: "a.cfg:14", vlans: "a.cfg:13"}}
     rack5-top:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {44: {}}

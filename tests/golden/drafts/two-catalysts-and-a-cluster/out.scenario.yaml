@@ -15,13 +15,15 @@ network:
       ports:
         GigabitEthernet0/1: {vlan: 44, lines: {port: "rack4.cfg:5", vlan: "rack4.cfg:7"}}
         GigabitEthernet0/2: {vlan: 44, lines: {port: "rack4.cfg:9", vlan: "rack4.cfg:11"}}
-        GigabitEthernet0/24: {mode: trunk, vlans: "44,50", lines: {port: "rack4.cfg:13", mode: "rack4.cfg:16", vlans: "rack4.cfg:15"}}
+        GigabitEthernet0/24: {mode: trunk, vlans: "44,50",
+          lines: {port: "rack4.cfg:13", mode: "rack4.cfg:16", vlans: "rack4.cfg:15"}}
     rack5-top:  # Cisco IOS or IOS-XE
       profile: cisco-catalyst
       vlans: {44: {address: 10.44.0.3}}
       ports:
         GigabitEthernet0/1: {vlan: 44, lines: {port: "rack5.cfg:5", vlan: "rack5.cfg:7"}}
-        GigabitEthernet0/24: {mode: trunk, vlans: "44,50", lines: {port: "rack5.cfg:13", mode: "rack5.cfg:16", vlans: "rack5.cfg:15"}}
+        GigabitEthernet0/24: {mode: trunk, vlans: "44,50",
+          lines: {port: "rack5.cfg:13", mode: "rack5.cfg:16", vlans: "rack5.cfg:15"}}
   nodes:
     pve1: {on: "rack4-top:GigabitEthernet0/1", address: 10.44.0.11}  # GigabitEthernet0/1 on rack4-top: pve1 eno1
     pve2: {on: "rack4-top:GigabitEthernet0/2", address: 10.44.0.12}  # GigabitEthernet0/2 on rack4-top: pve2 eno1
