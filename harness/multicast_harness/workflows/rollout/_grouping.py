@@ -42,9 +42,13 @@ class Host:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Sample:
-    """The part of a VLAN that is simulated. VLANs with equal ``shape`` behave alike."""
+    """The part of a VLAN that is simulated. VLANs with equal ``shape`` behave alike.
+
+    The ``bypassed`` switches are inside a chain of equivalent ones, and their two links are joined.
+    """
 
     switches: frozenset[str]
+    bypassed: frozenset[str]
     hosts: tuple[Host, ...]
     host_count: int
     shape: Hashable
@@ -137,6 +141,7 @@ class Grouping:
         links: Iterable[DraftLink],
         *,
         shares_queriers: bool,
+        has_loop: bool,
     ) -> None:
         self._shares_queriers = shares_queriers
         self._switches: dict[str, tuple[_Switch, _Switch]] = {}
@@ -147,9 +152,10 @@ class Grouping:
         self._links: dict[str, list[tuple[str, str, str]]] = {name: [] for name in today}
         for link in links:
             (here, there), (port, far_port) = link.between, link.ports
-            if here in today and there in today:
+            if here in today and there in today and (port, there, far_port) not in self._links[here]:
                 self._links[here].append((port, there, far_port))
                 self._links[there].append((far_port, here, port))
+        self._has_loop = has_loop
         self._paired = {name for name, device in today.items() if device.mlag_domain}
         self._numbers: dict[Hashable, int] = {}
 
@@ -201,14 +207,16 @@ class Grouping:
             if counts[places[name]] <= _KEPT and (attached[name] or name in queriers):
                 chosen[name] = None
         kept = self._connected(chosen.keys() | self._paired, kinds)
+        bypassed = self._repeated(kept, {*chosen, *self._paired, *changed, *queriers}, own, vlan)
         sampled = {name: {key: alike[:_KEPT] for key, alike in attached[name].items()} for name in chosen}
         shape = Counter(
             (places[name], frozenset((key, len(alike)) for key, alike in sampled.get(name, {}).items()))
-            for name in kept
+            for name in kept - bypassed
         )
         selected = {host for groups in sampled.values() for alike in groups.values() for host in alike}
         return Sample(
             switches=frozenset(kept),
+            bypassed=frozenset(bypassed),
             hosts=tuple(host for host in hosts if host in selected or host.switch not in attached),
             host_count=len({host.name for host in hosts}),
             # An access list may name the subnet of one VLAN.
@@ -268,6 +276,28 @@ class Grouping:
                         )
                         queue.append(there)
         return places
+
+    def _repeated(self, kept: set[str], needed: set[str], own: Mapping[str, int], vlan: int) -> set[str]:
+        """Return the unchanged switches that only pass traffic between two switches of their own kind."""
+        if self._has_loop:  # a shorter path could change the spanning tree
+            return set()
+
+        def transit_kind(name: str) -> Hashable:
+            links = [link for link in self._links[name] if link[1] in kept]
+            ends = {
+                (switch, port) for near, there, far in links for switch, port in ((name, near), (there, far))
+            }
+            ports = {self._port(side, port, vlan) for switch, port in ends for side in self._switches[switch]}
+            is_plain = len(links) == 2 and len(ports) == 1 and all(port for _, port in ends)
+            return (own[name], *ports) if is_plain else name
+
+        kinds = {name: transit_kind(name) for name in kept}
+        return {
+            name
+            for name in kept - needed
+            if kinds[name] != name
+            and all(kinds.get(there, kinds[name]) == kinds[name] for _, there, _ in self._links[name])
+        }
 
     def _connected(self, needed: set[str], kinds: Mapping[str, int]) -> set[str]:
         """Return the needed switches and those between them, without dead ends and parallel equivalents."""

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness.assumptions import AssumptionTopic
-from multicast_harness.ingest.configs.base.model import Device
+from multicast_harness.ingest.configs.base.model import Device, Port
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._port_usage import SPARE, Interface, interfaces
 from multicast_harness.ingest.draft.cabling import DiscoveredLinks
@@ -72,7 +72,25 @@ class Inventory:
     def simulated_links(self) -> frozenset[tuple[str, str]]:
         """The ports and LAGs of the links between switches whose ports are known at both ends."""
         links = ([self._group(*end) for end in link.ends] for link in self.cluster.links)
-        return frozenset(end for ends in links if None not in ends for end in ends if end)
+        known = ([end for end in ends if end] for ends in links if None not in ends)
+        # The failure modes of an MLAG pair depend on the vendor, and the model approximates them.
+        plain = (ends for ends in known if not any(map(self._is_mlag, ends)))
+        return frozenset(end for ends in plain for end in ends)
+
+    def _is_mlag(self, end: tuple[str, str]) -> bool:
+        port = self.in_use[end[0]][end[1]].port
+        return port.is_peer_link or port.mlag is not None
+
+    def legs(self, switch: str, port: Port) -> list[tuple[str, Interface]]:
+        """Return a port with its counterpart on the MLAG peer, if it has one, sorted by switch."""
+        legs = {switch: self.in_use[switch][port.name]}
+        domain = self.switches[switch].device.mlag_domain
+        for link in self.cluster.links if port.mlag is not None else ():
+            for peer in (name for name in link.between if switch in link.between and name != switch):
+                if peer in self.switches and self.switches[peer].device.mlag_domain == domain:
+                    others = self.in_use[peer].values()
+                    legs.update((peer, found) for found in others if found.port.mlag == port.mlag)
+        return sorted(legs.items(), key=lambda leg: leg[0])
 
     @cached_property
     def node_access_ports(self) -> frozenset[tuple[str, str]]:

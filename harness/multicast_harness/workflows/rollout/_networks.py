@@ -113,6 +113,7 @@ class Networks:
             planned.devices,
             (link for side in drafts for link in side.links),
             shares_queriers=self._shares_queriers,
+            has_loop=any(side.has_ring for side in drafts),
         )
         self._stand_ins: dict[tuple[int, str], DraftNode] = {}
 
@@ -193,6 +194,7 @@ class Networks:
             nodes=nodes,
             links=tuple(link for link in whole.links if kept.issuperset(link.between)),
         )
+        draft = _without_transit(draft, sample.bypassed)
         workload = workload_of(site.cluster) if is_cluster else Workload()
         draft = (
             _with_mtus(draft, site, self._node_mtu(workload))
@@ -330,7 +332,7 @@ class Networks:
             hosts += (
                 replace(node, uses_multicast=self._inventory.cluster_uses_multicast) for node in self._nodes
             )
-        return self._grouping.sample(vlan, hosts) if len(hosts) > 1 else None
+        return self._grouping.sample(vlan, hosts) if len({host.name for host in hosts}) > 1 else None
 
     def _possible_hosts(self, vlan: int) -> Iterator[Host]:
         """Yield a host for each port in a VLAN, and a guest for each bridge that carries it.
@@ -379,15 +381,18 @@ class Networks:
 
     def _stand_in(self, switch: str, interface: Interface, vlan: int) -> DraftNode:
         """Return a host on a port, named after the first word of the description, or else after the port."""
+        legs = self._inventory.legs(switch, interface.port)
+        switch, interface = legs[0]
         name, port = _first_word(interface), interface.port
-        if not name or self._described[name.lower()] > 1:
+        if not name or self._described[name.lower()] > sum(_first_word(leg) == name for _, leg in legs):
             name = to_scenario_name(f"{switch}-{port.name}".replace(".", "-"))
         is_tagged = interface.is_trunk and not self._grouping.is_untagged(switch, port.name, vlan)
         node = DraftNode(name=name, on=switch, port=port.name, vlan=vlan, tagged=is_tagged)
         if not port.members:
             return node
         mode = "balance-xor" if port.bundling == "static" else "802.3ad"
-        return replace(node, bond={"mode": mode, "on": (f"{switch}:{port.name}",) * 2})
+        ends = tuple(f"{owner}:{leg.port.name}" for owner, leg in legs)
+        return replace(node, bond={"mode": mode, "on": ends if len(ends) > 1 else ends * 2})
 
     def _add(self, vlan: int, node: DraftNode) -> str:
         """Register a stand-in. One that may exist in several VLANs gets the VLAN in its name."""
@@ -397,9 +402,23 @@ class Networks:
         return name
 
     def _hosts_of(self, vlan: int, sample: Sample) -> list[DraftNode]:
-        return [
-            self._stand_ins[key] for host in sample.hosts if (key := (vlan, host.name)) in self._stand_ins
-        ]
+        keys = dict.fromkeys((vlan, host.name) for host in sample.hosts)
+        return [self._stand_ins[key] for key in keys if key in self._stand_ins]
+
+
+def _without_transit(draft: Draft, bypassed: frozenset[str]) -> Draft:
+    """Remove switches that have two links and nothing else, and join those links."""
+    occupied = {name for item in (*draft.nodes, *draft.switches) for name, _ in item.ends}
+    links, removed = list(draft.links), set()
+    for name in sorted(bypassed - occupied):
+        own = [link for link in links if name in link.between]
+        if len(own) == 2:
+            (here, near), (there, far) = (end for link in own for end in link.ends if end[0] != name)
+            links[links.index(own[0])] = replace(own[0], between=(here, there), ports=(near, far))
+            links.remove(own[1])
+            removed.add(name)
+    switches = tuple(switch for switch in draft.switches if switch.name not in removed)
+    return replace(draft, switches=switches, links=tuple(links))
 
 
 def _with_mtus(draft: Draft, site: Site, size: int) -> Draft:

@@ -127,8 +127,8 @@ def _used_port(switch: str, old: Interface, new: Interface | None, inventory: In
         tagging = {
             key for key, _ in _options(old.port).items() ^ _options(new.port).items()
         } & PER_PORT.keys()
-        reason = f"VLAN tagging on {name} changes" if tagging else f"a setting of {name} changes"
-        yield Concern(Topic.VLAN if tagging else Topic.OTHER, (name,), f"{reason}, which is not modelled")
+        reason = f"VLAN tagging on {name} changes" if tagging else f"an unmodelled setting of {name} changes"
+        yield Concern(Topic.VLAN if tagging else Topic.OTHER, (name,), reason)
     size, new_size = (found.device.max_packet_size(found.port) for found in (old, new))
     was_default = old.port.mtu is None and old.group.mtu is None and old.device.mtu is None
     if new_size < size or (was_default and size < new_size < _JUMBO - new.device.header):

@@ -39,3 +39,36 @@ def test_a_fault_among_equivalent_switches_is_found(tmp_path, layout, port, line
     assert done.return_value is ExitCode.FAILED
     responsible = json.loads(done.stdout)["responsible"]
     assert [(Path(item["file"]), item["text"]) for item in responsible] == [(file, line)]
+
+
+def test_a_host_on_an_mlag_pair_is_one_host(tmp_path):
+    def switch(name, peer, setting):
+        lags = "".join(
+            f"interface port-channel{n}\n  description nas{n}\n  switchport access vlan 10\n  vpc {n}\n"
+            f"interface Ethernet1/{n}\n  switchport access vlan 10\n  channel-group {n} mode active\n"
+            for n in (2, 3)
+        )
+        return (
+            f"hostname {name}\nfeature lacp\nfeature vpc\nvlan 1,10,40\nvpc domain 5\n{lags}"
+            f"interface port-channel1\n  description {peer}\n  switchport mode trunk\n  vpc peer-link\n"
+            "interface Ethernet1/1\n  switchport mode trunk\n  channel-group 1 mode active\n"
+            f"interface Ethernet1/9\n  description n-{name}\n  switchport access vlan 40\n"
+            f"vlan 40\n  name cluster\nvlan configuration 10\n{setting}"
+        )
+
+    for side, setting in (("old", ""), ("new", "  ip igmp snooping querier 10.10.0.2\n")):
+        (tmp_path / side).mkdir()
+        (tmp_path / side / "a.cfg").write_text(switch("a", "b", setting), encoding="utf-8")
+        (tmp_path / side / "b.cfg").write_text(switch("b", "a", ""), encoding="utf-8")
+    (network,) = ChangeCheck(*read_snapshots(tmp_path / "old", tmp_path / "new")).networks
+    assert {node.name: node.ends for node in network.planned.draft.nodes} == {
+        f"nas{n}": (("a", f"port-channel{n}"), ("b", f"port-channel{n}")) for n in (2, 3)
+    }
+
+
+def test_a_chain_is_shortened_between_the_sampled_switches(tmp_path):
+    write_site(tmp_path, Size(30, 2, 1), "chain", "port-shut")
+    (network,) = ChangeCheck(*read_snapshots(tmp_path / "old", tmp_path / "new")).networks
+    draft = network.today.draft
+    assert len(draft.links) + 1 == len(draft.switches) < 20
+    assert {"sw0", "sw29"} <= {switch.name for switch in draft.switches}
