@@ -5,7 +5,7 @@
 
 Each site has a core switch, access switches with one host on every port, and a cluster of five nodes. The
 benchmark fails if a result is wrong, if ten times the switches or ports costs more than five times the CPU
-time, if the largest site needs more than 15 s or 500 MB, or if a run is silent for its first 2 s.
+time, if the largest site needs more than 15 s or 500 MB, or if a run is silent for its first second.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ CHANGES = {
 """The changes, each with the expected exit code."""
 LAYOUTS = ("star", "chain")
 CLUSTER_VLAN, FIRST_VLAN, NODES = 40, 101, 5
-MAX_GROWTH, MAX_CPU_S, MAX_MB, MAX_SILENT_S = 5, 15, 500, 2
+MAX_GROWTH, MAX_CPU_S, MAX_MB, MAX_SILENT_S = 5, 15, 500, 1
 
 
 @dataclass(frozen=True)

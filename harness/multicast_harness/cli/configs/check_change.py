@@ -8,19 +8,19 @@ import sys
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from multicast_harness._output import Kind, check_output, write_output
-from multicast_harness.cli.configs._change_report import Report
 from multicast_harness.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.engine.runner.events import PhaseEntered
 from multicast_harness.errors import ExitCode
-from multicast_harness.ingest.input_files import InputFileError
-from multicast_harness.workflows.rollout._gate import ChangeCheck
-from multicast_harness.workflows.rollout._line_diff import Unverified
-from multicast_harness.workflows.rollout._snapshot_files import read_snapshots
+
+if TYPE_CHECKING:
+    from multicast_harness.cli.configs._change_report import Report
+    from multicast_harness.workflows.rollout._line_diff import Unverified
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
 _ACCEPTED = re.compile(r"(?P<file>.+?)(?::(?P<first>\d{1,9})(?:-(?P<last>\d{1,9}))?)?", re.DOTALL)
@@ -105,6 +105,13 @@ def command(  # noqa: PLR0913  one parameter for each option
 ) -> ExitCode:
     """Compare both sets of files, simulate the differences and print the result."""
     acceptances = [_acceptance(option, old, new) for option in accept]
+    click.echo("check-change: reading the configurations", err=True)
+    # These imports take most of a second, so they come after the first progress message.
+    from multicast_harness.cli.configs._change_report import Report  # noqa: PLC0415
+    from multicast_harness.ingest.input_files import InputFileError  # noqa: PLC0415
+    from multicast_harness.workflows.rollout._gate import ChangeCheck  # noqa: PLC0415
+    from multicast_harness.workflows.rollout._snapshot_files import read_snapshots  # noqa: PLC0415
+
     outputs = _outputs(markdown, junit, html)
     progress = ProgressLine(sys.stderr, 1)
 
